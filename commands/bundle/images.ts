@@ -9,7 +9,7 @@ import { hashFile } from '../../lib/local/hash-file.ts';
 import { runLocal } from '../../lib/local/local-shell.ts';
 import { imageName, manifestKinds } from '../../lib/resources/image.ts';
 import { withAttempts } from '../../lib/resources/transfers/failures.ts';
-import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
+import { defineQuietRetry, type RetryOptions } from '../../lib/resources/transfers/retry.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import type { Network } from '../lock/http.ts';
 import type { Sources } from './context.ts';
@@ -42,7 +42,7 @@ export async function fetchImages(
   }: { readonly sources: Sources; readonly archs: readonly string[]; readonly network: Network },
 ): Promise<void> {
   for (const { ref, isCertain } of images) {
-    const access = { exports: network.exports, registryOf: sources.registryOf };
+    const access = { exports: network.exports, registryOf: sources.registryOf, hasFallback: !isCertain };
     await fetchImage(store, { ref, names: sources.namesOf(ref), archs, access }).catch((error: unknown) => {
       if (isCertain || !(error instanceof KonvergeError)) throw error;
       store.warn(`${ref} may be an image that an add-on starts, but it cannot be pulled and is not in the bundle`);
@@ -66,9 +66,10 @@ export interface ImageSpec {
 export async function fetchImage(store: Store, image: ImageSpec): Promise<void> {
   if (await isComplete(store, image)) return;
   const failures: string[] = [];
-  for (const name of image.names) {
+  for (const [i, name] of image.names.entries()) {
+    const access = { ...image.access, ...(i < image.names.length - 1 && { hasFallback: true }) };
     try {
-      await withSkopeo(name, image.access ?? {}, (skopeo) => copyImage(store, skopeo, image, name));
+      await withSkopeo(name, access, (skopeo) => copyImage(store, skopeo, image, name));
       for (const failure of failures) store.warn(`${image.ref}: ${failure}; used the next source`);
       return;
     } catch (error) {
@@ -143,7 +144,7 @@ const findFile = ({ folder }: Store, path: string): string | undefined =>
     .find((file) => existsSync(join(folder, file)) && statSync(join(folder, file)).isFile());
 
 /** What the vars add to skopeo's own configuration. */
-interface SkopeoAccess extends Pick<Sources, 'registryOf'> {
+interface SkopeoAccess extends Pick<Sources, 'registryOf'>, RetryOptions {
   /** See `Network`. */
   readonly exports?: Script;
 }
@@ -158,7 +159,7 @@ interface Skopeo {
 /** Calls `use` with a client for the registry of `ref`. A login is in a private file for that time. @throws CommandFailed */
 async function withSkopeo(
   ref: string,
-  { exports = sh``, registryOf }: SkopeoAccess,
+  { exports = sh``, registryOf, hasFallback }: SkopeoAccess,
   use: (skopeo: Skopeo) => Promise<void>,
 ): Promise<void> {
   const [registry = ''] = ref.split('/', 1);
@@ -167,7 +168,7 @@ async function withSkopeo(
   const authFile = join(folder, 'auth.json');
   const run = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await runLocal(sh`${exports}
-${defineQuietRetry()}
+${defineQuietRetry({ hasFallback })}
 retry skopeo ${args} ${login === undefined ? [] : ['--authfile', authFile]}`);
     if (code !== 0) throw commandFailed(withAttempts(parseSkopeoError(stderr), stderr));
     return stdout;

@@ -65,7 +65,8 @@ async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: rea
   const status = `${path}: the key ${describeExpiry(current, now)}`;
   for (const url of new Set([...urls, ...fallbacks])) {
     const isFallback = !urls.includes(url);
-    const { code, stderr } = await runLocal(lines(sh`part=${candidate}`, fetchScript({ urls: [url], sha256: false })));
+    const fetch = fetchScript({ urls: [url], sha256: false, hasFallback: true });
+    const { code, stderr } = await runLocal(lines(sh`part=${candidate}`, fetch));
     if (code !== 0) {
       if (!isFallback) store.warn(`${path}: ${withoutProgress(stderr).replaceAll('\n', '; ')}`);
       continue;

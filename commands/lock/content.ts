@@ -39,9 +39,9 @@ export async function fetchContent(
 ): Promise<Content | Unavailable> {
   const errors: KonvergeError[] = [];
   let different: Content | undefined;
-  for (const source of sources) {
+  for (const [i, source] of sources.entries()) {
     try {
-      const file = await fetchSource(network, source);
+      const file = await fetchSource(i < sources.length - 1 ? { ...network, hasFallback: true } : network, source);
       await checkContent(file, source);
       const content = { file, sha256: await hashFile(file) };
       if (expected === undefined || content.sha256 === expected) return content;
@@ -119,7 +119,7 @@ if command -v kubectl >/dev/null; then set -- kubectl kustomize
 elif command -v kustomize >/dev/null; then set -- kustomize build
 else exit 127; fi
 command -v git >/dev/null || exit 127
-${defineQuietRetry()}
+${defineQuietRetry(network)}
 build() { "$@" -- ${withoutCredentials(url)} >${file}; }
 cd ${network.workDir} && retry build "$@"`);
   if (code === 0) return file;

@@ -10,7 +10,7 @@ import { parseUrlCredentials, type UrlCredentials } from '../../lib/core/url-cre
 import { runLocal } from '../../lib/local/local-shell.ts';
 import { curlOption } from '../../lib/resources/fetch-url.ts';
 import { failingSource, withAttempts } from '../../lib/resources/transfers/failures.ts';
-import { defineQuietRetry } from '../../lib/resources/transfers/retry.ts';
+import { defineQuietRetry, type RetryOptions } from '../../lib/resources/transfers/retry.ts';
 import { lines, type Script, sh } from '../../lib/script/sh.ts';
 
 export interface RequestOptions {
@@ -40,12 +40,12 @@ export async function request(network: Network, url: string, options: RequestOpt
   const headers = (options.headers ?? []).map((header) => curlOption('header', header));
   const config = [...curlRequest(url, parseUrlCredentials(url) ?? options.login), ...headers];
   const { code, stdout, stderr } = await runLocal(sh`${network.exports}
-${defineQuietRetry()}
+${defineQuietRetry(network)}
 send() {
   : >${file}
   status=$(printf '%s\n' ${config} | curl -gsSL ${curlLimits} --proto =http,https -D ${`${file}.headers`} -o ${file} -w '%{http_code}' -K -) || return
   echo "$status"
-  [ "$status" -lt 400 ] || { echo "HTTP $status" >&2; return ${httpErrorCode}; }
+  [ "$status" -lt 400 ] || { print_with_retry_after "HTTP $status" "$(cat ${`${file}.headers`})"; return ${httpErrorCode}; }
 }
 retry send`);
   if (code === 127) throw badInput('curl is not installed on this machine', { fix: 'install curl' });
@@ -81,7 +81,7 @@ export interface NetworkSettings {
 }
 
 /** The environment of a series of downloads. */
-export interface Network {
+export interface Network extends RetryOptions {
   /** A directory for temporary files. */
   readonly workDir: string;
   /** Exports the proxy and the CAs for curl, git and Go programs. */

@@ -63,7 +63,7 @@ async function checkReleases<G extends string, V>(
   await runOffline(playbooks, inventory);
   const usesHelm = pins.requests().some(({ kind, name }) => kind === 'releases' && /^helm-\d/.test(name));
   const results = await withWorkDir((dir) =>
-    checkVersions(openNetwork(network?.(active) ?? {}, dir), hosts, { usesHelm }),
+    checkVersions({ ...openNetwork(network?.(active) ?? {}, dir), hasFallback: true }, hosts, { usesHelm }),
   );
   print(formatReport(results, inventory.showVars, flags.inventory));
   refuseFailures(results);

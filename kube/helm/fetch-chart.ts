@@ -54,7 +54,7 @@ function credentialsFor({ username: user, password }: RemoteChart, url: string):
 function fromUrls(source: UrlChart): Download {
   const settings = urlsOf(source).flatMap((url) => curlRequest(url, credentialsFor(source, url)));
   const download = sh`download_chart() {
-  source_error=$(printf '%s\n' "$1" | curl -gfsSL ${curlLimits} \
+  source_error=$(printf '%s\n' "$1" | curl_attempt curl -gfsSL ${curlLimits} \
     ${source.ca === undefined ? sh`` : sh`--cacert "$work/ca.pem"`} -o "$work/chart.tgz" -K - 2>&1) && verify
 }
 set --

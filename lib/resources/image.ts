@@ -1,8 +1,10 @@
 import { badInput } from '../core/errors.ts';
 import { sh } from '../script/sh.ts';
+import { shellFile } from '../script/shell-file.ts';
+import { scaledTimeout } from '../script/timeout.ts';
 import type { Resource, Writer } from './contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from './exit-codes.ts';
-import { defineRetry } from './transfers/retry.ts';
+import { defineRetry, defineTimer } from './transfers/retry.ts';
 
 export interface ImageOptions {
   /** The containerd namespace. Default: `k8s.io`, which the kubelet uses. */
@@ -83,6 +85,11 @@ export async function pullImages(
     await pull(host, names.slice(i, i + maxConcurrentPulls), namespace);
 }
 
+/** A pull is ended and repeated after this time without progress. A caching registry can be slow to start a layer. */
+const stallSeconds = 120;
+
+const defineWatchPull = shellFile(new URL('./transfers/watch-pull.sh', import.meta.url));
+
 /** The script exits with this code plus the index of the image that failed. */
 const firstPullExitCode = 72;
 
@@ -98,6 +105,8 @@ async function pull(host: Writer, names: readonly string[], namespace: string): 
 [ -S ${socket} ] || exit 70
 command -v ctr >/dev/null || command -v crictl >/dev/null || exit 71
 ${defineRetry()}
+${defineTimer()}
+${defineWatchPull()}
 pull_once() {
   if [ ${namespace} = ${kubeletNamespace} ] && command -v crictl >/dev/null; then exec ${crictl} pull "$1"; fi
   if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
@@ -106,7 +115,7 @@ pull_once() {
 pull() {
   case $1 in *@*) true ;; *) grep -qs '^\[host\.' "/etc/containerd/certs.d/\${1%%/*}/hosts.toml" ;; esac &&
     retry_ambiguous=': not found'
-  retry pull_once "$1"
+  retry watch_pull ${socket} ${scaledTimeout(stallSeconds)} pull_once "$1"
 }
 pulls= code=${firstPullExitCode}
 for name in ${names}; do pull "$name" & pulls="$pulls $!"; done

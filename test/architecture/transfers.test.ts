@@ -11,7 +11,7 @@ const files = [...sources(sourceDirs), ...sources(sourceDirs, '.sh')].filter(
 /** A request with `--noproxy` goes to the cluster itself. */
 const transferCommands = [
   /\b(?:curl|wget) (?!.*--noproxy|-v\b)[-"$]/,
-  /\b(?:curl_url|wget_url|(?:wget|apt|update)_attempt) [-"$]/,
+  /\b(?:curl_url|wget_url|wget_with_headers|(?:wget|apt|update)_attempt) [-"$]/,
   /\b(?:apt-get|dnf) (?:-\w|--assumeno \$|\$)/,
   /\bpull (?:-|"?\$[@1a-z])|\bimages pull\b/,
   /\b(?:helm (?:pull|repo update)|skopeo \$|kubectl kustomize|git (?:clone|fetch|ls-remote) )/,

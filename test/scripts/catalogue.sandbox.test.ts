@@ -9,6 +9,7 @@ import { knownMinors } from '../../kube/releases/index.ts';
 import { minorVersion, parseVersion } from '../../lib/core/version.ts';
 import { proposeReleases } from '../../scripts/catalogue/propose.ts';
 import { listDefaults } from '../../scripts/catalogue/releases.ts';
+import { useShortSleep } from '../support/flaky-server.ts';
 import { tempDir } from '../support/resource-harness.ts';
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
@@ -55,6 +56,7 @@ async function startSources() {
 }
 
 test('proposes the newest complete patch releases, and reports what it could not check', async () => {
+  await useShortSleep();
   const { files, mirror, indexUrl, publish } = await startSources();
   const [first, afterGap] = [publish('containerd', 1), publish('containerd', 3)];
   const calico = publish('calico', 1);

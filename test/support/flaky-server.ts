@@ -3,9 +3,10 @@ import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
+import { onTestFinished, vi } from 'vitest';
 import { z } from 'zod';
 import type { FileServer } from './file-server.ts';
+import { stubCommands } from './stub-commands.ts';
 
 /** A status without a body, or the place at which the connection ends. */
 export type Fault = number | 'close' | 'reset' | 'body';
@@ -49,3 +50,8 @@ export async function serveFlaky(folder: string, plan: FaultPlan): Promise<FileS
 
 /** The body of a stub for sleep(1), which shortens the pauses between attempts. */
 export const shortSleep = 'exec /bin/sleep 0.02';
+
+/** Puts that stub on the PATH of this process, for the transfers that run on the controller. */
+export async function useShortSleep(): Promise<void> {
+  vi.stubEnv('PATH', `${await stubCommands({ sleep: shortSleep })}:${process.env['PATH']}`);
+}

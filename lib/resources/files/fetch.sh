@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Downloads a file from the first source that provides it. `fetchErrors` in fetch.ts explains the exit codes.
 #
-# The caller defines `sum_of`, `curl_url`, `wget_url` and the functions of `defineRetry`.
+# The caller defines `sum_of`, `curl_url`, `wget_url` and the functions of `defineRetry` and `defineTimer`.
 
 # fetch PART SHA256 STALL_SECONDS HEADERS URL...
 # Downloads to the file PART, or exits. SHA256 and HEADERS can be empty. The other functions read these four settings.
@@ -54,28 +54,19 @@ count_received() {
   if [ -f "$part" ]; then echo $(($(wc -c <"$part"))); else echo 0; fi
 }
 
-# report_received PID
-# Reports the size of the file every few seconds, for as long as that process exists.
 report_received() {
-  # `sleep` outlives this function, so it must hold neither the output nor a lock, which is descriptor 9.
-  while sleep 3 >/dev/null 2>&1 9>&- && kill -0 "$1" 2>/dev/null; do
-    report_progress "$(($(count_received) / 1024)) KiB received"
-  done
+  report_progress "$(($(count_received) / 1024)) KiB received"
 }
 
 # attempt_download URL
 # Succeeds if the file is now complete. Sets the caller's `status` and `output` to those of curl or wget.
 attempt_download() {
-  local shell_pid=$$ reporter=''
   # Without a checksum, nothing is resumed.
   [ -n "$expected" ] || rm -f "$part"
   status=0
-  # In a subshell, $$ is still the id of its parent.
-  [ ! -r /proc/self/stat ] || read -r shell_pid _ </proc/self/stat
-  report_received "$shell_pid" &
-  reporter=$!
+  start_timer 3 report_received
   output=$(run_downloader "$1" 2>&1) || status=$?
-  { kill -9 "$reporter" && wait "$reporter"; } 2>/dev/null
+  stop_timer
 
   if [ -n "$expected" ]; then
     has_expected_checksum && return 0
@@ -100,9 +91,9 @@ run_downloader() {
     set -- -fsSL --connect-timeout 20 --speed-limit 1000 --speed-time "$stall_seconds" -C - -o "$part"
     if [ -n "$headers" ]; then
       # Headers can be secret, so they are not arguments of curl.
-      printf '%s\n' "$headers" | curl_url "$url" "$@" -H @-
+      printf '%s\n' "$headers" | curl_attempt curl_url "$url" "$@" -H @-
     else
-      curl_url "$url" "$@"
+      curl_attempt curl_url "$url" "$@"
     fi
   elif ! command -v wget >/dev/null 2>&1; then
     return 80

@@ -6,10 +6,10 @@ import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
 import type { Source } from '../needs.ts';
-import { defineRetry } from '../transfers/retry.ts';
+import { defineRetry, defineTimer, type RetryOptions } from '../transfers/retry.ts';
 
 /** A source whose checksum may be unknown. */
-export interface FetchSource extends Pick<Source, 'urls'> {
+export interface FetchSource extends Pick<Source, 'urls'>, RetryOptions {
   readonly sha256: string | false;
 }
 
@@ -45,10 +45,15 @@ const defineFetch = shellFile(new URL('./fetch.sh', import.meta.url));
  * reported on stderr with the reason. `sum_of` remains defined. A source fails after `stallSeconds` below 1000 bytes per
  * second. Without a checksum, nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
  */
-export const fetchScript = ({ urls, sha256 }: FetchSource, stallSeconds = 60, hasHeaders = false): Script => sh`
+export const fetchScript = (
+  { urls, sha256, hasFallback }: FetchSource,
+  stallSeconds = 60,
+  hasHeaders = false,
+): Script => sh`
 ${defineSumOf}
 ${defineFetchUrl}
-${defineRetry()}
+${defineRetry({ hasFallback })}
+${defineTimer()}
 ${defineFetch()}
 ${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84` : sh``}
 fetch "$part" ${sha256 || ''} ${stallSeconds} ${hasHeaders ? sh`"$(cat)"` : ''} ${urls}`;

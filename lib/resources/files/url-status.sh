@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Asks a server whether it has a file, without downloading the file.
 #
-# The caller defines `curl_url` and `wget_attempt`.
+# The caller defines `curl_url` and `wget_with_headers`.
 
 # url_status URL
 # Prints the HTTP status after any redirects, 000 if there is no response, or `none` without curl and GNU wget.
@@ -24,7 +24,7 @@ request_status() {
     curl_url "$url" -sL --connect-timeout 3 --max-time 10 -o /dev/null -w '%{http_code}' "$@" 2>/dev/null
   elif wget --version >/dev/null 2>&1; then
     if [ "$method" = HEAD ]; then set -- --spider; else set -- --header 'Range: bytes=0-0'; fi
-    if errors=$(wget_attempt "$url" -S --no-hsts -T 5 -O /dev/null "$@" 2>&1); then echo 200; return; fi
+    if errors=$(wget_with_headers "$url" --no-hsts -T 5 -O /dev/null "$@" 2>&1); then echo 200; return; fi
     printf '%s\n' "$errors" | sed -n 's|^ *HTTP/[0-9.]* \([0-9]*\).*|\1|p' | tail -n 1
   else
     echo none

@@ -31,7 +31,7 @@ export function probeText({ key, script }: Probe<unknown>): string {
   return text
     .replaceAll(`${defineQuietRetry().text}\n`, '')
     .replaceAll(/retry buffer_output wget_attempt (.+?) -T 10/g, 'wget_url $1 -q -T 10 -t 1')
-    .replaceAll(/retry update_attempt (-c \S+) 2>/g, 'apt-get $1 -q -o APT::Update::Error-Mode=any update >')
+    .replaceAll(/retry_update (-c \S+) 2>/g, 'apt-get $1 -q -o APT::Update::Error-Mode=any update >')
     .replaceAll(/retry (?:buffer_output )?(?=curl_url |dnf )/g, '');
 }
 

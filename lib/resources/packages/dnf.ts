@@ -14,7 +14,7 @@ import { defineNewestFirst, meetsPin, parseVersions } from './package-version.ts
 const withoutExcludes = '--setopt=disable_excludes=all,*';
 export const dnfOptions = ['--setopt=exit_on_lock=True', '--setopt=install_weak_deps=False'];
 const defineDnf: Script = sh`
-dnf() { command dnf -y ${dnfOptions} "$@"; }
+dnf() { dnf_attempt -y ${dnfOptions} "$@"; }
 dnf_without_excludes() { dnf ${withoutExcludes} "$@"; }`;
 
 /** Prints the available versions. Only dnf 4 adds a newline after each row, so empty lines are ignored. */
@@ -62,13 +62,19 @@ export async function installCommand(
 export const dnfInstall = async (host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> =>
   runTransaction(host, await installCommand(host, names, desired));
 
+/**
+ * Otherwise, dnf deletes the downloads after its next installation of any package. With this option, they stay until
+ * the transaction that installs them, which deletes them unless dnf.conf has `keepcache`.
+ */
+const keepDownloads = '--setopt=keepcache=True';
+
 /** Fills dnf's cache, so that `dnfInstall` needs no repository until the metadata expires. */
 export async function dnfDownload(host: Writer, names: readonly string[], desired: PackageOptions): Promise<void> {
   const install = await installCommand(host, names, desired);
   const what = `${install.what} --downloadonly`;
   // dnf5 accepts this option only after the subcommand.
   const args = install.args.flatMap((arg) => (arg === '--' ? ['--downloadonly', arg] : [arg]));
-  await runTools(host, lines(defineDnf, sh`tool ${what} dnf --refresh ${args} || fail`), { what });
+  await runTools(host, lines(defineDnf, sh`tool ${what} dnf --refresh ${keepDownloads} ${args} || fail`), { what });
 }
 
 export function upgradeCommand(names: readonly string[], { hold }: PackageOptions = {}): DnfCommand {
@@ -89,7 +95,7 @@ export const upgradeExceptCommand = (exclude: readonly string[]): DnfCommand => 
 /** Refreshes the metadata, and downloads the packages that `dnfUpgradeExcept` would install. */
 export async function dnfDownloadUpgrades(host: Writer, exclude: readonly string[]): Promise<void> {
   const what = 'dnf upgrade --downloadonly';
-  const download = sh`tool ${what} dnf ${upgradeExceptCommand(exclude).args} --refresh --downloadonly || fail`;
+  const download = sh`tool ${what} dnf ${keepDownloads} ${upgradeExceptCommand(exclude).args} --refresh --downloadonly || fail`;
   await runTools(host, lines(defineDnf, download), { what });
 }
 

@@ -93,7 +93,7 @@ export const refreshTemporaryLists = (exclude: readonly string[]): Script => sh`
   printf 'Dir::State::lists "%s/lists"; Dir::Cache::pkgcache "%s/cache"; Dir::Cache::srcpkgcache "";\n' "$d" "$d" >>"$conf"
   ${exclude.length === 0 ? sh`:` : excludeFromApt(exclude)}
 ${defineQuietRetry()}
-  retry update_attempt -c "$conf" 2>/dev/null`;
+  retry_update -c "$conf" 2>/dev/null`;
 
 /** Prints `kept NAME` for each package in $plan that apt keeps back without a hold. */
 const listKeptBack: Script = sh`

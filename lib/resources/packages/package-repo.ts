@@ -236,7 +236,7 @@ function fetchKey(key: RepositoryKey): Script {
   if ('text' in key) return sh`printf %s ${keyText(key.text)} >"$staging/key" || exit 70`;
   return sh`${defineFetchUrl}
 url=${key.url}
-if command -v curl >/dev/null; then retry curl_url "$url" -fsSL --connect-timeout 20 --max-time 120 -o "$staging/raw"
+if command -v curl >/dev/null; then retry curl_attempt curl_url "$url" -fsSL --connect-timeout 20 --max-time 120 -o "$staging/raw"
 elif command -v wget >/dev/null; then retry wget_attempt "$url" -T 60 -O "$staging/raw"
 else exit 71; fi || exit 72
 ${key.sha256 === undefined ? sh`` : verifyChecksum(key.sha256)}

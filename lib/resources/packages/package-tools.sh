@@ -26,6 +26,9 @@ begin_tools() {
 # Exits 65 if the locks are not released in time.
 tool() {
   local title="$1" holder code
+  # apt and dnf repeat a request themselves, so each attempt is several.
+  # shellcheck disable=SC2034 # retry.sh reads it.
+  local retry_min_attempts=2
   shift
   begin_transfer
   while :; do
@@ -41,7 +44,7 @@ tool() {
         # Another process took a lock after the check. 200 is dnf's code for that.
         '200 '* | *'Could not get lock'* | *'locked by another process'*) holder='another process holds a lock' ;;
         *)
-          ! has_only_download_failed || report_attempts
+          ! has_only_download_failed || give_up_download
           failed="$title failed (exit $code)"
           return "$code"
           ;;
@@ -65,6 +68,12 @@ has_only_download_failed() {
     *'Failed to download'* | *'Error downloading'* | *'Curl error ('* | *'Status code: '*) return 0 ;;
     *) return 1 ;;
   esac
+}
+
+# One script runs several commands, which must not all wait for the same unreachable source as long as the first.
+give_up_download() {
+  report_attempts
+  [ "${retry_kind:-}" != unreachable ] || use_limit_of_apt
 }
 
 # Prints the size of apt's complete and partial downloads, which the next attempt keeps.

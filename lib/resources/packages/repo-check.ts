@@ -71,7 +71,7 @@ error=
 for offer in $offers; do
   printf %s "$offer" | base64 -d >"$d/key.asc" && chmod 644 "$d/key.asc"
   grep -q 'BEGIN PGP PUBLIC KEY BLOCK' "$d/key.asc" || continue
-  said=$(retry update_attempt -c "$d/conf" -o Dir::State::lists="$d/lists" -o Dir::Etc::sourcelist="$d/check.sources" -o Dir::Etc::sourceparts=/dev/null \
+  said=$(retry_update -c "$d/conf" -o Dir::State::lists="$d/lists" -o Dir::Etc::sourcelist="$d/check.sources" -o Dir::Etc::sourceparts=/dev/null \
     -o Dir::Cache::pkgcache= -o Dir::Cache::srcpkgcache= 2>&1) && exit 0
   error=$(printf '%s\n' "$error" "$said")
 done

@@ -20,7 +20,9 @@ export const transientFailures: readonly string[] = [
   // The wget of BusyBox
   'error getting response|download timed out',
   // Programs in Go
-  'read tcp|stream error|GOAWAY|connection (lost|broken)|handshake timeout|timeout awaiting|short read|no progress',
+  'read tcp|stream error|GOAWAY|connection (lost|broken)|handshake timeout|timeout awaiting|short read',
+  // watch-pull.sh has ended a stalled pull, or containerd has.
+  'no progress|context canceled',
   // containerd has found the image, and reports only the error of its first mirror, which may never have had it.
   'could not fetch content descriptor|failed open: .*dial tcp',
 ];

@@ -5,6 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { verifyBundle, writeChecksums } from '../../../commands/bundle/checksums.ts';
 import { openStore, type Store } from '../../../commands/bundle/store.ts';
 import { type FileServer, type ServedFile, serve } from '../../support/file-server.ts';
+import { useShortSleep } from '../../support/flaky-server.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
 const body = Buffer.from('konverge '.repeat(20_000));
@@ -41,6 +42,7 @@ describe('failing sources', () => {
   });
 
   it('lists every error and leaves no file if all sources fail', async () => {
+    await useShortSleep();
     const { url } = await serve({ '/other': { body: Buffer.from('other') } });
     const { fetch, folder } = await createStore();
     const failed = fetch({ path: 'file', sha256, urls: [closedPortUrl, `${url}/file`, `${url}/other`] });

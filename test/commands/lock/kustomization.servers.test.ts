@@ -10,6 +10,7 @@ import type { ClusterVars } from '../../../entries/cluster.ts';
 import { storeKustomization } from '../../../kube/addons/kustomization.ts';
 import { installClusterPrograms } from '../../support/api-server.ts';
 import { serve } from '../../support/file-server.ts';
+import { useShortSleep } from '../../support/flaky-server.ts';
 import { baseVars, loadFixture } from '../../support/inventory.ts';
 import { converge, tempDir } from '../../support/resource-harness.ts';
 import { freePort } from '../bundle/registry.ts';
@@ -114,6 +115,7 @@ it.each([
   ['patches: [{ path: http://127.0.0.1:1/p.yaml }]', 3],
   ['resources: [http://127.0.0.1:1/app.git//base]', 1],
 ])('lock refuses %s', async (text, code) => {
+  await useShortSleep();
   const result = await lockAddon({ kustomization: 'app' }, { 'app/kustomization.yaml': text });
   expect(result).toMatchObject({ code, stderr: expect.stringContaining('http://127.0.0.1:1/') });
 });

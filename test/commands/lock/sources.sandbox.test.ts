@@ -8,6 +8,7 @@ import { z } from 'zod';
 import { findArchive, resolveUrl } from '../../../commands/lock/chart-repository.ts';
 import { type ClusterVars, pinChart, pinFile } from '../../../entries/cluster.ts';
 import { secret } from '../../../lib/index.ts';
+import { useShortSleep } from '../../support/flaky-server.ts';
 import { baseVars, thrownMessage } from '../../support/inventory.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { startRegistry } from '../bundle/registry.ts';
@@ -184,6 +185,7 @@ it('uses the var proxy with its password, unless the environment has its own set
     [direct, '127.0.0.2:1'].map((host) => pinFile(given, { url: `http://${host}/a` }));
   expect(Object.values((await lock(both, vars)).pins)).toEqual([sha256('direct'), sha256('proxied')]);
   vi.stubEnv('https_proxy', '');
+  await useShortSleep();
   expect(await lock(both, vars)).toMatchObject({ code: 1, stderr: expect.stringContaining('curl: (7)') });
 });
 

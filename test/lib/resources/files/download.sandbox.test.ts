@@ -5,6 +5,7 @@ import {
   mkdtempSync,
   readdirSync,
   readFileSync,
+  rmSync,
   statSync,
   symlinkSync,
   writeFileSync,
@@ -41,7 +42,7 @@ afterAll(() => Promise.all(bins.map((bin) => rm(bin, { recursive: true }))));
 function onlyTools(...tools: readonly string[]): RunEnvironment {
   const bin = mkdtempSync(join(tmpdir(), 'konverge-bin-'));
   bins.push(bin);
-  for (const name of 'bash busybox cat chmod chown cut dash date df find grep head mkdir mount mv rm sh sha256sum stat sync tail touch tr unshare wc'.split(
+  for (const name of 'bash busybox cat chmod chown cut dash date df find grep head mkdir mount mv rm sed sh sha256sum stat sync tail touch tr unshare wc'.split(
     ' ',
   )) {
     symlinkSync(join(existsSync(join('/bin', name)) ? '/bin' : '/usr/sbin', name), join(bin, name));
@@ -157,11 +158,26 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
       /^http:\S+\/refused: [^]*(?:refused|connect to server)[^]*\/none: [^]*404[^]*\/broken: [^]*500[^]*\/liar: checksum mismatch: got [0-9a-f]{64}, expected/,
     );
     expect(readdirSync(dir)).toEqual([]);
-    expect(output).toContain('gave up after 10 attempts');
+    expect(output).toMatch(/gave up after \d+ attempts: the source keeps failing/);
     expect(requests.splice(0).filter((request) => request !== 'GET /broken')).toEqual(['GET /none', 'GET /liar']);
     await converge(shell, download(path, { urls: [...urls, `${url}/tool`], sha256 }), environment);
     expect(readdirSync(dir)).toEqual(['tool']);
     expect(requests).toEqual(['GET /none', 'GET /broken', 'GET /liar', 'GET /tool']);
+  });
+
+  it('shows no token of a URL, and leaves no process', async () => {
+    const dir = await tempDir();
+    const { url } = await serve({ '/tool': { body } });
+    const fetch = fetchScript({ urls: [`${url}/none?token=s3cret`, `${url}/tool`], sha256 });
+    const listUsers = sh`cd / && for cwd in /proc/[0-9]*/cwd; do [ ! "$cwd" -ef ${dir} ] || echo "$cwd"; done`;
+    const environment = onlyTools(...tools);
+    rmSync(join(environment.env?.['PATH'] ?? '', 'sleep'));
+    symlinkSync('/bin/sleep', join(environment.env?.['PATH'] ?? '', 'sleep'));
+    const script = lines(sh`trap 'exit 143' TERM; cd ${dir}; part=./tool`, fetch, listUsers);
+    const { code, stdout, stderr } = await runOn(shell, script, environment);
+    expect([code, stdout.toString()]).toEqual([0, '']);
+    expect(stderr.toString()).toMatch(/^http:\S+\/none\?hidden: .*404.*\n$/);
+    expect(stderr.toString()).not.toContain('s3cret');
   });
 
   it('reports a full disk', async () => {

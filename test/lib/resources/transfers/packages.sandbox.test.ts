@@ -91,7 +91,10 @@ describe('packages from a source that fails', { timeout: 120_000 }, () => {
 
   test('dnf installs after more failures than it accepts by itself', async () => {
     await rpmRepository(dir, [{ name: 'k-a', version: '1-1' }]);
-    const { box, url } = await setUp((path, count) => (/repomd.xml$|\.rpm$/.test(path) && count < 9 ? 503 : undefined));
+    // It makes four requests in each attempt, and its error for a package hides the status.
+    const { box, url } = await setUp((path, count) =>
+      (path.endsWith('repomd.xml') && count < 5) || (path.endsWith('.rpm') && count < 21) ? 503 : undefined,
+    );
     await box.inside(sh`: >/var/lib/dpkg/status
 rm -rf /etc/yum.repos.d/* /var/cache/dnf && mkdir -p /etc/yum.repos.d
 printf '[ours]\nname=ours\nbaseurl=%s/rpm\ngpgcheck=0\n' ${url} >/etc/yum.repos.d/ours.repo`);

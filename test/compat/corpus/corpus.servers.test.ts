@@ -77,6 +77,18 @@ const intendedDifferences: readonly Difference[] = [
     in: ['/srv/report'],
     reason: 'LANG in env had no effect, because konverge sets LC_ALL.',
   },
+  {
+    program: 'userAbsent: a plan that first stops the service of the user',
+    releases: ['a88fb637', '76bafa38', '1bcef78e', '44aa85de'],
+    in: ['/etc/passwd', '/etc/shadow', '/srv/home/oldapp'],
+    reason: 'The user and the home were deleted, although the plan only listed the expiry.',
+  },
+  {
+    program: 'userAbsent: a role that stops the service after a failure',
+    releases: ['f414ecc6'],
+    in: ['/etc/passwd', '/etc/shadow', '/srv/home/oldapp'],
+    reason: 'The failure left the user able to log in. Since 0.17 the account expires, and a note says that it stays.',
+  },
 ];
 
 const comparable = ({ exitCode, changes }: Result): Readonly<Record<string, string>> => ({

@@ -9,6 +9,7 @@ import type {
   DeclaredPackage,
   PriorChanges,
   Reader,
+  RunProgress,
 } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
@@ -43,6 +44,8 @@ export interface EnsureContext {
   throwIfInterrupted(): void;
   /** Throws if the run applies a plan that does not include the resource, unless the change is a rollback. */
   assertPlanned(resource: AnyResource, isRollback?: boolean): void;
+  /** Set with `--plan`. */
+  readonly listPlanned?: RunProgress['listPlanned'];
   /** Set with `--plan`. */
   readonly changeHistory?: ChangeHistory | undefined;
   /** Names what the host is doing, until the returned function is called. */

@@ -10,6 +10,7 @@ import { git } from './git.ts';
 import { kubernetes } from './kubernetes.ts';
 import { packages } from './packages.ts';
 import { python } from './python.ts';
+import { results } from './results.ts';
 import { services } from './services.ts';
 import { system } from './system.ts';
 import { updates } from './updates.ts';
@@ -26,6 +27,7 @@ export const programSets = [
   existingHosts,
   python,
   kubernetes,
+  results,
   updates,
 ];
 

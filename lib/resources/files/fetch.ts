@@ -9,7 +9,7 @@ import type { Source } from '../needs.ts';
 import { defineRetry, defineTimer, type RetryOptions } from '../transfers/retry.ts';
 
 /** A source whose checksum may be unknown. */
-export interface FetchSource extends Pick<Source, 'urls'>, RetryOptions {
+export interface FetchSource extends Pick<Source, 'urls'> {
   readonly sha256: string | false;
 }
 
@@ -46,7 +46,7 @@ const defineFetch = shellFile(new URL('./fetch.sh', import.meta.url));
  * second. Without a checksum, nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
  */
 export const fetchScript = (
-  { urls, sha256, hasFallback }: FetchSource,
+  { urls, sha256, hasFallback }: FetchSource & RetryOptions,
   stallSeconds = 60,
   hasHeaders = false,
 ): Script => sh`

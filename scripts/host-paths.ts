@@ -109,6 +109,11 @@ export const hostPaths: readonly HostPaths[] = [
     hosts: 'All',
     content: 'The lock against concurrent runs, with the name of its last holder',
   },
+  {
+    paths: ['/run/konverge.lock.command', '/run/konverge.changes'],
+    hosts: 'All',
+    content: 'The exit code of the last command, and the times of changes while `/var/lib/konverge` is not writable',
+  },
 ];
 
 export const hostPathsTable: string = markdownTable([

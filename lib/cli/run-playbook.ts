@@ -74,13 +74,12 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
   let hasUnreadableRecord = false;
-  const driftNoteIds = [unreadableNoteId, ...(prepared.hooks.driftNoteIds ?? [])];
   const emit = createEmitter((event) => {
     for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
     if (flags.out !== undefined) events.push(event);
     if (event.type === 'note' && event.id === unreadableNoteId) hasUnreadableRecord = true;
     view.show(event);
-  }, driftNoteIds);
+  }, listDriftNoteIds(prepared));
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
@@ -108,12 +107,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
-  const exitCode = computeExitCode(
-    recap,
-    undeclared.length > 0 || hasUnreadableRecord,
-    flags,
-    interrupts.isRequested(),
-  );
+  const mayHaveLeftovers = undeclared.length > 0 || hasUnreadableRecord;
+  const exitCode = computeExitCode(recap, mayHaveLeftovers, flags, interrupts.isRequested());
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
   emit({
     type: 'run-end',
@@ -129,6 +124,11 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
 }
+
+const listDriftNoteIds = ({ hooks }: PreparedRun): readonly string[] => [
+  unreadableNoteId,
+  ...(hooks.driftNoteIds ?? []),
+];
 
 /** Creates the run's connections, and the handler that interrupts them. */
 function openPool(

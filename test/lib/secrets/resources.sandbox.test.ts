@@ -71,7 +71,7 @@ async function listReadable(box: Sandbox): Promise<string> {
   setpriv --reuid 65534 --regid 65534 --clear-groups test -r "\${path#.}" && echo "$path"
 done`;
   const { stdout, stderr } = await runOn('dash', script, box.environment);
-  return `${stdout}${stderr}`;
+  return stdout.toString() + stderr.toString();
 }
 
 const bookOf = ({ create }: CanaryCase) =>
@@ -124,6 +124,6 @@ test.each(cases)('%s: %s', async (_name, _title, each) => {
 
   // The case has done what it says.
   const errors = outputs.json.match(/"error":.*/g)?.join('\n') ?? '';
-  expect(apply.code === 0, errors).toBe(each.failsWith === undefined);
+  expect({ succeeded: apply.code === 0, errors }).toEqual({ succeeded: each.failsWith === undefined, errors });
   expect(each.failsWith === undefined ? outputs.json : errors).toContain(each.failsWith ?? '"status":"changed"');
 });

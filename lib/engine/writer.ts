@@ -1,4 +1,4 @@
-import type { Session, SessionResult } from '../connection/session.ts';
+import type { RunOptions, Session, SessionResult } from '../connection/session.ts';
 import type { ByteStream } from '../core/byte-stream.ts';
 import { connectionLost, KonvergeError } from '../core/errors.ts';
 import { findConvertedObject, reportConvertedObject } from '../core/object-text.ts';
@@ -73,13 +73,8 @@ export function createWriter(
       hasWritten = true;
       const { reprobe = true, runsOnce = false } = options;
       const running = session.run(reprobe ? [script, ...probes] : [script], {
-        recovers: true,
-        outlivesConnection: runsOnce,
-        timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
-        ...(options.secret === true ? {} : { onLine: (line: string) => onOutput(command, line) }),
+        ...toRunOptions(options, (line) => onOutput(command, line)),
         ...(prelude === undefined ? {} : { prelude }),
-        ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
-        ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
       });
       const [result, ...rest] = await running.catch((error: unknown) => {
         if (!(error instanceof KonvergeError) || error.code !== 'ConnectionLost') throw error;
@@ -112,6 +107,15 @@ export function createWriter(
     },
   };
 }
+
+const toRunOptions = (options: ScriptOptions, onLine: (line: string) => void): RunOptions => ({
+  recovers: true,
+  outlivesConnection: options.runsOnce === true,
+  timeoutMs: (options.timeout ?? defaultTimeoutSeconds) * 1000,
+  ...(options.secret === true ? {} : { onLine }),
+  ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
+  ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
+});
 
 /** The loss itself may have ended a script, unless that runs once. So only then is another code than 0 its result. */
 function judgeExitCode(result: SessionResult, what: string, options: ScriptOptions): CommandResult {

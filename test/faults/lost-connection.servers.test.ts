@@ -106,8 +106,8 @@ async function observe(server, given: Case, shared, transport, at?: number) {
   return {
     commands,
     error,
-    // conmon is the parent of a container.
-    leftovers: leftovers.filter((command) => !/^\S*conmon /.test(command)),
+    // These daemons of podman serve the containers.
+    leftovers: leftovers.filter((command) => !/^\S*(conmon|aardvark-dns) /.test(command)),
     result: {
       isFailed: error !== undefined,
       outcome,
@@ -122,9 +122,8 @@ async function observe(server, given: Case, shared, transport, at?: number) {
 test.for(Object.entries(cases))('%s', { timeout: 600_000 }, async ([title, given]) => {
   const [server, fixtures] = [await startServer(), await createFixtures(given)];
   const undisturbed = await observe(server, given, fixtures, 'node-ssh');
-  expect(undisturbed.error?.code, undisturbed.error?.message).toBe(
-    /fails|rejects/.test(title) ? 'CommandFailed' : undefined,
-  );
+  const failure = /fails|rejects/.test(title) ? expect.objectContaining({ code: 'CommandFailed' }) : undefined;
+  expect(undisturbed.error).toEqual(failure);
   expect(undisturbed.commands === 0).toBe(given.hasNoCommand === true);
   expect.soft(undisturbed.leftovers).toEqual([]);
 
@@ -133,10 +132,9 @@ test.for(Object.entries(cases))('%s', { timeout: 600_000 }, async ([title, given
       const { error, result, leftovers } = await observe(server, given, fixtures, transport, at);
       const where = `${transport}, command ${at + 1} of ${undisturbed.commands}: ${error?.message ?? 'no error'}`;
       expect.soft(leftovers, where).toEqual([]);
-      if (given.needsOutput && error !== undefined) {
-        expect.soft(error.message, where).toContain('may have run');
-        expect.soft(result.runs, where).toBe(undisturbed.result.runs);
-      } else expect.soft(result, where).toEqual(undisturbed.result);
+      const saysUnknown = given.needsOutput && error?.message.includes('may have run');
+      const expected = saysUnknown ? expect.objectContaining({ runs: undisturbed.result.runs }) : undisturbed.result;
+      expect.soft(result, where).toEqual(expected);
     }
   }
 });

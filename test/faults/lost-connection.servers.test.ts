@@ -122,8 +122,8 @@ async function observe(server, given: Case, shared, transport, at?: number) {
 test.for(Object.entries(cases))('%s', { timeout: 600_000 }, async ([title, given]) => {
   const [server, fixtures] = [await startServer(), await createFixtures(given)];
   const undisturbed = await observe(server, given, fixtures, 'node-ssh');
-  const failure = /fails|rejects/.test(title) ? expect.objectContaining({ code: 'CommandFailed' }) : undefined;
-  expect(undisturbed.error).toEqual(failure);
+  const failure = /fails|rejects/.test(title) ? 'CommandFailed' : undefined;
+  expect(undisturbed.error?.code).toBe(failure);
   expect(undisturbed.commands === 0).toBe(given.hasNoCommand === true);
   expect.soft(undisturbed.leftovers).toEqual([]);
 
@@ -133,7 +133,7 @@ test.for(Object.entries(cases))('%s', { timeout: 600_000 }, async ([title, given
       const where = `${transport}, command ${at + 1} of ${undisturbed.commands}: ${error?.message ?? 'no error'}`;
       expect.soft(leftovers, where).toEqual([]);
       const saysUnknown = given.needsOutput && error?.message.includes('may have run');
-      const expected = saysUnknown ? expect.objectContaining({ runs: undisturbed.result.runs }) : undisturbed.result;
+      const expected = saysUnknown ? { ...result, runs: undisturbed.result.runs } : undisturbed.result;
       expect.soft(result, where).toEqual(expected);
     }
   }

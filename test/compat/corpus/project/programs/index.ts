@@ -9,6 +9,7 @@ import { git } from './git.ts';
 import { kubernetes } from './kubernetes.ts';
 import { packages } from './packages.ts';
 import { python } from './python.ts';
+import { roleVars } from './role-vars.ts';
 import { services } from './services.ts';
 import { system } from './system.ts';
 import { updates } from './updates.ts';
@@ -24,6 +25,7 @@ export const programSets = [
   packages,
   python,
   kubernetes,
+  roleVars,
   updates,
 ];
 

@@ -73,14 +73,11 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const counts = createRecapCounter();
   const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
-  let hasUnreadableRecord = false;
-  const driftNoteIds = [unreadableNoteId, ...(prepared.hooks.driftNoteIds ?? [])];
   const emit = createEmitter((event) => {
     for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
-    if (flags.out !== undefined) events.push(event);
-    if (event.type === 'note' && event.id === unreadableNoteId) hasUnreadableRecord = true;
+    if (flags.out !== undefined || isUnreadableRecord(event)) events.push(event);
     view.show(event);
-  }, driftNoteIds);
+  }, listDriftNoteIds(prepared));
   const waits: WaitReporter = createWaitReporter(emit);
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
@@ -108,12 +105,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
-  const exitCode = computeExitCode(
-    recap,
-    undeclared.length > 0 || hasUnreadableRecord,
-    flags,
-    interrupts.isRequested(),
-  );
+  const exitCode = computeExitCode(recap, { undeclared, events }, flags, interrupts.isRequested());
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
   emit({
     type: 'run-end',
@@ -306,15 +298,23 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
   };
 }
 
+const listDriftNoteIds = ({ hooks }: PreparedRun): readonly string[] => [
+  unreadableNoteId,
+  ...(hooks.driftNoteIds ?? []),
+];
+
+/** The run then cannot tell what is left on the host. */
+const isUnreadableRecord = (event: RunEvent): boolean => event.type === 'note' && event.id === unreadableNoteId;
+
 function computeExitCode(
   recap: readonly Recap[],
-  mayHaveLeftovers: boolean,
+  { undeclared, events }: { readonly undeclared: readonly Undeclared[]; readonly events: readonly RunEvent[] },
   flags: Flags,
   wasInterrupted: boolean,
 ): number {
   if (wasInterrupted) return 130;
   if (recap.some((host) => host.unreachable)) return 4;
   if (recap.some((host) => host.failed > 0)) return 2;
-  const hasDrift = mayHaveLeftovers || recap.some((host) => host.changed > 0);
+  const hasDrift = undeclared.length > 0 || events.some(isUnreadableRecord) || recap.some((host) => host.changed > 0);
   return flags.check && flags.exitCode && hasDrift ? 5 : 0;
 }

@@ -7,9 +7,9 @@ interface RecordedKind {
   /** A script that creates the item `old` by hand. */
   readonly create: string;
   /** The code that declares the item `old` or `new`. `labKey` is the key of the lab's mirror. */
-  declare(name: string): string;
+  readonly declare: (name: string) => string;
   /** A script that succeeds while that item exists. */
-  exists(name: string): string;
+  readonly exists: (name: string) => string;
   /** The lab's mirror has no container engine, so the case runs in a sandbox. */
   readonly needsPodman?: true;
 }

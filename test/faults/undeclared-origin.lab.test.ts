@@ -85,7 +85,8 @@ describe('after all printed lines are pasted, the new item is gone and the old o
       'ops',
       labKinds.map(({ declare }) => `${declare('old')}, ${declare('new')},`),
     );
-    expect(labKinds.filter(({ exists }) => !succeeds(`${exists('old')} && ${exists('new')}`))).toEqual([]);
+    // This throws if an item is missing.
+    for (const { exists } of labKinds) ssh(host, `${exists('old')} && ${exists('new')}`);
 
     lines = site('ops', []);
     site('ops', lines);

@@ -11,6 +11,7 @@ import { kubernetes } from './kubernetes.ts';
 import { packages } from './packages.ts';
 import { python } from './python.ts';
 import { results } from './results.ts';
+import { roleVars } from './role-vars.ts';
 import { services } from './services.ts';
 import { system } from './system.ts';
 import { updates } from './updates.ts';
@@ -28,6 +29,7 @@ export const programSets = [
   python,
   kubernetes,
   results,
+  roleVars,
   updates,
 ];
 

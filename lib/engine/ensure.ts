@@ -64,14 +64,16 @@ async function diffAndReport(
     return await withChanges(call, item, async (changes) => {
       // Decided now, because the apply replaces the state.
       const isNotifying = changes.length > 0 && notifies(call, item);
+      // A detail that concerns no handler, such as the mark of a package, concerns no role or other resource either.
+      const isSignificant = isNotifying || changes.some(({ isDetail }) => isDetail !== true);
       const outcome = await converge(changes);
       if (changes.length === 0 || !context.check) reportNotes(context, item);
-      if (effectOf(resource) === 'change') recordForLaterResources(context, resource, changes, isNotifying);
+      if (effectOf(resource) === 'change') recordForLaterResources(context, resource, isNotifying, isSignificant);
       const status = resourceStatus(context, resource, changes);
       const ms = performance.now() - startedAt;
       if (item.unforeseen === undefined) context.report(resource, status, changes, ms);
       else context.report(resource, 'changed', [...(status === 'ok' ? [] : changes), ...item.unforeseen], ms);
-      return outcome;
+      return isSignificant ? outcome : unchanged;
     });
   } catch (error) {
     context.report(resource, 'failed', item.unforeseen ?? [], performance.now() - startedAt);
@@ -89,12 +91,11 @@ function reportNotes(context: EnsureContext, { resource, state }: Item): void {
 function recordForLaterResources(
   context: EnsureContext,
   resource: AnyResource,
-  changes: readonly Change[],
   isNotifying: boolean,
+  isSignificant: boolean,
 ): void {
   if (isNotifying) context.changed.add(resource);
-  // A detail that concerns no handler, such as the mark of a package, cannot undo another resource either.
-  context.conflicts?.record(resource, isNotifying || changes.some(({ isDetail }) => isDetail !== true));
+  context.conflicts?.record(resource, isSignificant);
 }
 
 function resourceStatus(context: EnsureContext, resource: AnyResource, changes: readonly Change[]): ResourceStatus {

@@ -90,6 +90,21 @@ describe('ensure', () => {
     expect(reports).toEqual(predicted);
   });
 
+  it.each([
+    { notifies: false, check: false, reported: 'changed', status: 'ok' },
+    { notifies: false, check: true, reported: 'would-change', status: 'ok' },
+    { notifies: true, check: false, reported: 'changed', status: 'changed' },
+  ])('returns $status for a detail that is $reported, with notifies: $notifies', async (each) => {
+    const mark = text('a', '1', {
+      probe: { ...text('a', '1').probe, notifies: () => each.notifies },
+      diff: (state) => (state === '1' ? [] : [{ path: 'mark', isDetail: true }]),
+    });
+    const [outcome] = await ensureAll(context({ check: each.check }), [mark]);
+    expect(outcome?.status).toBe(each.status);
+    expect(reports).toEqual([`a ${each.reported}`]);
+    expect(existsSync(join(dir, 'a'))).toBe(!each.check);
+  });
+
   it('probes a resource again after an earlier apply', async () => {
     writeFileSync(join(dir, 'b'), '2');
     const clobbering = text('a', '1', {

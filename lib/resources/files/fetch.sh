@@ -58,15 +58,23 @@ report_received() {
   report_progress "$(($(count_received) / 1024)) KiB received"
 }
 
+# download_with_progress URL
+# Prints the downloader's errors on stdout.
+download_with_progress() {
+  local code=0
+  start_timer 3 report_received
+  run_downloader "$1" 2>&1 || code=$?
+  stop_timer
+  return "$code"
+}
+
 # attempt_download URL
 # Succeeds if the file is now complete. Sets the caller's `status` and `output` to those of curl or wget.
 attempt_download() {
   # Without a checksum, nothing is resumed.
   [ -n "$expected" ] || rm -f "$part"
   status=0
-  start_timer 3 report_received
-  output=$(run_downloader "$1" 2>&1) || status=$?
-  stop_timer
+  output=$(download_with_progress "$1") || status=$?
 
   if [ -n "$expected" ]; then
     has_expected_checksum && return 0

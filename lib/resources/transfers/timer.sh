@@ -3,6 +3,7 @@
 
 # start_timer SECONDS COMMAND...
 # The command runs in a background process, whose variables last from one call to the next.
+# Call it in a subshell: under bash, a timer that is stopped at once would run the script's EXIT trap.
 start_timer() {
   local owner=$$
   # In a subshell, $$ is still the id of its parent.

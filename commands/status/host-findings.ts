@@ -51,7 +51,7 @@ function nodeFindings(
       createFinding('error', 'node', message, { fix: 'journalctl -u kubelet' }),
     ),
     ...(missingUnit?.isRunning === true
-      ? [createFinding('warning', 'node', missingUnit.message, { fix: missingUnit.fix })]
+      ? [createFinding('note', 'node', missingUnit.message, { fix: missingUnit.fix })]
       : []),
     ...(endpointMs === undefined ? [createFinding('error', 'api', endpointUnreachable(`${host}:${port}`))] : []),
     ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready')] : []),

@@ -30,8 +30,7 @@ export function repositoryKeyFindings(keys: readonly PublicKey[] | undefined, at
   const now = at.getTime() / 1000;
   if (keys === undefined || latestExpiry(keys) >= now + renewalPeriod) return [];
 
-  // Until the key has expired, its publisher may not have extended it.
-  const severity = latestExpiry(keys) <= now ? 'warning' : 'note';
+  // It is only a note, because the cluster works, and an air-gapped one may never need the repository.
   const message = `the key of the Kubernetes repository ${describeExpiry(keys, now)}; patch needs a valid one`;
-  return [createFinding(severity, 'host', message, { fix: 'run `npx konverge site`, which renews it' })];
+  return [createFinding('note', 'host', message, { fix: 'run `npx konverge site`, which renews it' })];
 }

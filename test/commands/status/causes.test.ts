@@ -156,11 +156,11 @@ test.each([
   expect(findings.some(({ id }) => id === 'etcd-quorum')).toBe(!hasLeader);
 });
 
-test("a missing drop-in of the kubelet is a warning, and after the kubelet's restart the cause", async () => {
+test("a missing drop-in of the kubelet is a note, and after the kubelet's restart the cause", async () => {
   const missingUnit = { message: 'the drop-in is missing', fix: 'reinstall', isRunning: true };
   const expected = { host: 'wn01', message: expect.stringContaining('the drop-in is missing'), mend: 'reinstall' };
   expect((await statusWith({ hosts: { wn01: { missingUnit } } })).findings).toMatchObject([
-    { ...expected, severity: 'warning' },
+    { ...expected, severity: 'note' },
   ]);
 
   const { findings } = await statusWith({

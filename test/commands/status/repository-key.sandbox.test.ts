@@ -25,7 +25,7 @@ test("names the repository's key before and after it expires, unless rpm accepts
   await runOn('dash', sh`rm /etc/apt/keyrings/kubernetes.asc`, box.environment);
   await box.put('/etc/pki/rpm-gpg/RPM-GPG-KEY-kubernetes', key.expiringIn(-10));
   await box.stub('rpm', 'echo RPM version 4.19.1');
-  expect(await listFindings()).toEqual([expect.stringMatching(`^warning: .* expired on ${dateIn(-10)}`)]);
+  expect(await listFindings()).toEqual([expect.stringMatching(`^note: .* expired on ${dateIn(-10)}`)]);
   await box.stub('rpm', 'echo RPM version 4.16.1.3');
   expect(await listFindings()).toEqual([]);
 });
@@ -33,6 +33,6 @@ test("names the repository's key before and after it expires, unless rpm accepts
 test('status reports an expired key for its host', async () => {
   const repositoryKey = [{ fingerprint: 'A', canSign: true, expires: 86_400, subkeys: [] }];
   expect((await statusWith({ hosts: { wn01: { repositoryKey } } })).findings).toMatchObject([
-    { severity: 'warning', host: 'wn01', mend: expect.stringContaining('npx konverge site') },
+    { severity: 'note', host: 'wn01', mend: expect.stringContaining('npx konverge site') },
   ]);
 });

@@ -65,6 +65,7 @@ its[iproute-tc]=${its[iproute]}
 printf '/etc/%s-release\n' os rocky redhat system > installed/rocky-release
 its[rocky-release]=9.3-1.8
 printf '%s\n' /etc/haproxy/conf.d /var/lib/haproxy >> offered/haproxy
+echo /etc/chrony.conf >> installed/chrony
 echo /usr/libexec/keepalived >> offered/keepalived
 find "$tree/usr/sbin" -lname xtables-nft-multi -printf '/usr/sbin/%f\n' >> offered/iptables-nft
 sort -u installed/* > ours

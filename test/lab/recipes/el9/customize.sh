@@ -58,6 +58,8 @@ echo '[main]' > etc/NetworkManager/NetworkManager.conf
 rm -f etc/NetworkManager/dispatcher.d/01-ifupdown
 mkdir -p "$units/NetworkManager.service.d"
 printf '[Service]\nReadOnlyPaths=/sys\n' > "$units/NetworkManager.service.d/50-lab-no-udev.conf"
+# On a real host, a rule of udev keeps it from running DHCP on the veth of a pod.
+printf '[device-veth]\nmatch-device=interface-name:veth*\nmanaged=0\n' > usr/lib/NetworkManager/conf.d/50-lab-no-udev.conf
 
 # Red Hat names IP protocol 4 ipv4; Debian names it ipencap.
 sed -i 's/^ipencap[[:space:]].*/ipv4\t4\tIPv4/' etc/protocols

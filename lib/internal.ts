@@ -116,6 +116,7 @@ export { planned } from './resources/planned.ts';
 export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';
+export { undoRecord } from './resources/records/undo-record.ts';
 export { serviceWithReload } from './resources/services/service.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export {

@@ -98,16 +98,7 @@ export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: strin
 export const takeOverVars = (vars: { readonly takeOver?: boolean | undefined }): { takeOver?: boolean } =>
   builtInVars(vars).takeOver === true ? { takeOver: true } : {};
 
-/**
- * Adds `undoDropped` to a role's vars. What left the vars before konverge recorded it is undone only with `kubeadm.repairDrift`.
- *
- * The key is not enumerable, so that a copy such as `{ ...vars.kubeconfig(host), users }` lacks it. All uses of a role
- * share one record, and a use with other settings would undo those of `site`.
- */
-export function withUndoDropped<Vars extends object>(
-  { kubeadm }: { readonly kubeadm: { readonly repairDrift?: boolean | undefined } },
-  roleVars: Vars,
-): Vars & { undoDropped?: 'recorded' | 'all' } {
-  const undoDropped: 'recorded' | 'all' = kubeadm.repairDrift === true ? 'all' : 'recorded';
-  return Object.defineProperty({ ...roleVars, undoDropped }, 'undoDropped', { enumerable: false });
-}
+/** What left the vars before konverge recorded it is undone only with `kubeadm.repairDrift`. */
+export const undoDroppedVars = (vars: {
+  readonly kubeadm: { readonly repairDrift?: boolean | undefined };
+}): { undoDropped?: 'recorded' | 'all' } => ({ undoDropped: vars.kubeadm.repairDrift === true ? 'all' : 'recorded' });

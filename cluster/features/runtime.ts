@@ -29,7 +29,7 @@ import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { bundledRegistries } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
-import { builtInVars, takeOverVars, withUndoDropped } from '../core/settings.ts';
+import { builtInVars, takeOverVars, undoDroppedVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
@@ -64,12 +64,12 @@ function buildBuildkitSettings(vars: ClusterVars) {
 /** The vars builders of the roles that install binaries and images. */
 export const runtimeRoleVars = {
   runc: ({ vars }: ClusterHost) => ({ ...takeOverVars(vars), source: artifactSources('runc', vars) }),
-  containerd: ({ vars }: ClusterHost) =>
-    withUndoDropped(vars, {
-      ...buildContainerdSettings(vars),
-      ...takeOverVars(vars),
-      source: artifactSources('containerd', vars),
-    }),
+  containerd: ({ vars }: ClusterHost) => ({
+    ...buildContainerdSettings(vars),
+    ...undoDroppedVars(vars),
+    ...takeOverVars(vars),
+    source: artifactSources('containerd', vars),
+  }),
   crictl: ({ vars }: ClusterHost) => ({
     ...vars.crictl,
     ...takeOverVars(vars),
@@ -80,13 +80,13 @@ export const runtimeRoleVars = {
     ...takeOverVars(vars),
     source: vars.nerdctl.enabled ? artifactSources('nerdctl', vars) : {},
   }),
-  buildkit: ({ vars }: ClusterHost) =>
-    withUndoDropped(vars, {
-      ...buildBuildkitSettings(vars),
-      version: vars.versions.buildkit,
-      ...takeOverVars(vars),
-      source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
-    }),
+  buildkit: ({ vars }: ClusterHost) => ({
+    ...buildBuildkitSettings(vars),
+    ...undoDroppedVars(vars),
+    version: vars.versions.buildkit,
+    ...takeOverVars(vars),
+    source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
+  }),
   helm: ({ vars }: ClusterHost) => buildHelmVars(vars),
   cniPlugins: ({ vars }: ClusterHost) => ({
     ...vars.cniPlugins,

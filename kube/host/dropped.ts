@@ -3,7 +3,7 @@
 import { z } from 'zod';
 
 export const undoDroppedShape = {
-  /** Undoes the settings that have left the vars. `roleVars` sets it, but a spread copy of its result lacks it. Set it for only one use of the role on a host. */
+  /** Undoes the settings that have left the vars. `site` sets it. Set it for only one use of the role on a host. */
   undoDropped: z
     .enum(['recorded', 'all'])
     .optional()

@@ -65,6 +65,7 @@ export const listTargets = (prepared: PreparedRun): readonly string[] =>
 /** Runs the plays, reports their progress and returns the exit code. */
 export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const { flags, inventory, plays } = prepared;
+  currentRun().playbook = prepared.playbook;
   const names = listTargets(prepared);
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
   const work = createWorkTracker(plays);

@@ -26,6 +26,8 @@ export interface ProjectSettings {
 export class Run {
   /** Set once the inventory is loaded. */
   project: Project | undefined;
+  /** The name of the playbook, once it runs. */
+  playbook: string | undefined;
   settings: ProjectSettings = { strictLevel: 0, accepted: [] };
   hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
   /** The hosts that `--limit` selects. Undefined without it. */

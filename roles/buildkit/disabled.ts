@@ -4,10 +4,10 @@ import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
 import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
-import { roleRecord, sections, withQuery } from '../../lib/internal.ts';
+import { sections, undoRecord, withQuery } from '../../lib/internal.ts';
 import { proxyFile, unitPath } from './paths.ts';
 
-const record = roleRecord('buildkit');
+const record = undoRecord('buildkit');
 const entries = [{ type: 'file', name: proxyFile }];
 
 export const recordedProxyFile = (isUsed: boolean): AnyResource =>

@@ -3,11 +3,11 @@
 import { configPath } from '../../kube/containerd/directories.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
 import { type AnyResource, type Context, command, type Probe, type Resource, sh } from '../../lib/index.ts';
-import { named, type RecordEntry, roleRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
+import { named, type RecordEntry, undoRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
 import { registryFolder } from './config.ts';
 import { removeRegistryFile } from './hosts-toml.ts';
 
-const record = roleRecord('containerd');
+const record = undoRecord('containerd');
 const header = '# Kept by konverge;';
 
 const toEntries = (files: readonly AnyResource[]): readonly RecordEntry[] =>

@@ -3,9 +3,9 @@
 import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import { adminConf } from '../../kube/paths.ts';
 import { type AnyResource, type Context, type Probe, sh } from '../../lib/index.ts';
-import { named, type RecordEntry, roleRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
+import { named, type RecordEntry, undoRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
 
-const record = roleRecord('kubeconfig');
+const record = undoRecord('kubeconfig');
 
 const toEntries = (users: readonly string[]): readonly RecordEntry[] => users.map((name) => ({ type: 'user', name }));
 

@@ -6,10 +6,10 @@ import {
   type FileSetting,
   named,
   type RecordEntry,
-  roleRecord,
   sameSysctl,
   sysctlKey,
   sysctlPath,
+  undoRecord,
   withoutEntries,
 } from '../../lib/internal.ts';
 import type { SysctlEnvironment } from './overrides.ts';
@@ -48,7 +48,7 @@ interface SysctlFile {
 
 /** Records the values of new keys, calls `write` to apply the file, and then restores the keys that have left it. */
 export async function withEarlierValues(context: Context, file: SysctlFile, write: () => Promise<void>): Promise<void> {
-  const record = roleRecord(file.name);
+  const record = undoRecord(file.name);
   const [recorded, { persisted }] = await Promise.all([record.read(context), file.environment]);
   const before = persisted.filter((setting) => setting.file === file.path).map(({ key }) => key);
   const added = file.keys.filter((key) => !before.includes(key));

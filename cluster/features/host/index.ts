@@ -4,7 +4,7 @@ import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core
 import { resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
-import { takeOverVars, withUndoDropped } from '../../core/settings.ts';
+import { takeOverVars, undoDroppedVars } from '../../core/settings.ts';
 import {
   bundledArchives,
   type ClusterHost,
@@ -40,15 +40,15 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
     extra: [...getRequirements(host, first).packages, ...host.vars.packages.extra],
   }),
   selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux }),
-  sysctl: (host: ClusterHost) =>
-    withUndoDropped(host.vars, {
-      ...buildKernelConfig(host, first),
-      ...takeOverVars(host.vars),
-      networkManager: host.vars.networkManager,
-      ...omitUndefined({ interfaces: getPluginNeeds((first ?? host).vars).interfaces?.slice() }),
-      ...(isNode(host) && { keepForeignRoutes: true }),
-      ...(usesDualStack(host) && isNode(host) && { keepRouterAdvertisements: true }),
-    }),
+  sysctl: (host: ClusterHost) => ({
+    ...buildKernelConfig(host, first),
+    ...takeOverVars(host.vars),
+    ...undoDroppedVars(host.vars),
+    networkManager: host.vars.networkManager,
+    ...omitUndefined({ interfaces: getPluginNeeds((first ?? host).vars).interfaces?.slice() }),
+    ...(isNode(host) && { keepForeignRoutes: true }),
+    ...(usesDualStack(host) && isNode(host) && { keepRouterAdvertisements: true }),
+  }),
   chrony: ({ vars }: ClusterHost) => ({ ...vars.chrony, ...takeOverVars(vars), timezone: vars.timezone }),
 });
 

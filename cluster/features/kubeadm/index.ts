@@ -21,8 +21,8 @@ import {
   builtInVars,
   conntrackMax,
   findSysctl,
+  undoDroppedVars,
   usesKubeProxy,
-  withUndoDropped,
 } from '../../core/settings.ts';
 import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -158,7 +158,7 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
       ...buildWorkloadVars(host.vars),
     }),
     kubeadmReset: kubeadm,
-    kubeconfig: ({ vars }: ClusterHost) => withUndoDropped(vars, vars.kubeconfig),
+    kubeconfig: ({ vars }: ClusterHost) => ({ ...vars.kubeconfig, ...undoDroppedVars(vars) }),
   };
 }
 

@@ -21,7 +21,7 @@ interface Difference {
   readonly reason: string;
 }
 
-/** docs/compatibility.md lists each of these. */
+/** UPGRADING.md lists each of these. */
 const intendedDifferences: readonly Difference[] = [
   {
     program: 'ini: a value that continues after a backslash',
@@ -88,6 +88,12 @@ const intendedDifferences: readonly Difference[] = [
     releases: ['f414ecc6'],
     in: ['/etc/passwd', '/etc/shadow', '/srv/home/oldapp'],
     reason: 'The failure left the user able to log in. Since 0.17 the account expires, and a note says that it stays.',
+  },
+  {
+    program: 'roleVars: a second use of kubeconfig, with other users',
+    releases: ['f414ecc6'],
+    in: ['/srv/home/app/.kube/config', 'inspect'],
+    reason: 'A user who was removed from the list kept cluster-admin access. Since 0.17 the last use decides.',
   },
 ];
 

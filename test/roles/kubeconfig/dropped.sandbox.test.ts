@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { adminConf } from '../../../kube/paths.ts';
+import { currentRun } from '../../../lib/core/run.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { kubeconfig } from '../../../roles/kubeconfig/index.ts';
 import { runOn } from '../../support/resource-harness.ts';
@@ -43,4 +44,15 @@ test('an edited copy and one without a record stay, and each run names them', as
   const notes = ['ada', 'bob'].map((user) => expect.stringContaining(`~${user}/.kube/config grants cluster-admin`));
   expect(await run([])).toEqual({ changed: [], notes });
   expect(await run([])).toEqual({ changed: [], notes });
+});
+
+test('a note says when one playbook takes away the access that another has given', async () => {
+  const { run } = await createHost();
+  const listNotes = async (playbook: string, users: string[]) => {
+    currentRun().playbook = playbook;
+    return (await run(users)).notes.filter((note) => note.includes('undoDropped'));
+  };
+  expect(await listNotes('site', ['ada'])).toEqual([]);
+  expect(await listNotes('grant', ['bob'])).toEqual([expect.stringContaining('for ada, which the playbook site')]);
+  expect(await listNotes('grant', [])).toEqual([]);
 });

@@ -3,7 +3,7 @@ import type { Programs } from '../program.ts';
 const adminConf = '    certificate-authority-data: Y2E=\n- name: kubernetes-admin\n    client-key-data: a2V5\n';
 
 export const roleVars: Programs = {
-  'roleVars: a copy with other users leaves the kubeconfig of the plain step': {
+  'roleVars: a second use of kubeconfig, with other users': {
     since: 'f414ecc6',
     files: { '/etc/kubernetes/admin.conf': adminConf },
     setup: 'useradd -m ops',

@@ -1,6 +1,6 @@
 // Starts the installed Ansible, and exchanges lines of JSON with konverge_resolver.py.
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -101,14 +101,20 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
     },
     close() {
       channel.destroy();
-      setTimeout(() => child.kill('SIGKILL'), exitGraceMs).unref();
+      killUnlessItExits(child);
       rmSync(folder, { recursive: true, force: true });
     },
   };
 }
 
-/** Ansible exits once its channel is closed. */
 const exitGraceMs = 5000;
+
+/** Ansible exits once its channel is closed. */
+function killUnlessItExits(child: ChildProcess): void {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const timer = setTimeout(() => child.kill('SIGKILL'), exitGraceMs).unref();
+  child.once('exit', () => clearTimeout(timer));
+}
 
 const byHand = 'run ansible-inventory --list with the same inventory, and correct what it reports';
 const timedOut: Diagnostic = { message: `Ansible did not finish in ${timeoutMinutes} minutes`, fix: byHand };

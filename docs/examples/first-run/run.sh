@@ -31,7 +31,9 @@ create_project() {
   echo '{ "type": "module" }' >package.json
   printf 'dir: |-\n  %s/app\n' "$folder" >>group_vars/all.yaml
   printf 'host = 127.0.0.1\nport = 80\n' >app/app.conf
-  chmod 644 app/app.conf
+  chmod 664 app/app.conf
+  # A diff hides the old lines of a file that other users cannot read.
+  chmod 755 . app
 }
 
 site() {

@@ -41,7 +41,7 @@ test.each([
   const output = await host.sh(sh`${asUser} ${env} ${command} 2>&1`);
   expect(output.split(/^# \d\. /m).slice(1)).toEqual([
     expect.stringMatching(/-port = 80\n +\+port = 8080\n[\s\S]*2 changes to be made/),
-    expect.stringMatching(/mode 0644 → 0600[\s\S]*onChange reload[\s\S]*2 changes on 1 of 1 host/),
+    expect.stringMatching(/mode 0664 → 0644[\s\S]*onChange reload[\s\S]*2 changes on 1 of 1 host/),
     expect.stringContaining('Nothing to do'),
     expect.stringMatching(/-debug = true\n[\s\S]*2 changes on 1 of 1 host/),
   ]);

@@ -3,13 +3,16 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { sh } from '../../lib/script/sh.ts';
+import { type Script, sh } from '../../lib/script/sh.ts';
 import { startHolder } from './mount-namespace.ts';
 import { requireTier } from './require-tier.ts';
 import { type RunEnvironment, runOn } from './resource-harness.ts';
 
 /** The top-level directories that a package manager writes to. */
 const overlayDirs = ['etc', 'var', 'usr', 'opt', 'root'];
+
+/** Which of its packages arrived as dependencies differs from machine to machine, and `pkg` would mark those. */
+export const forgetAutomaticMarks: Script = sh`rm -f /var/lib/apt/extended_states`;
 
 export interface PackageSandbox extends RunEnvironment {
   /** Runs a script in the sandbox and returns its stdout. @throws if the script fails */
@@ -47,6 +50,7 @@ export async function packageSandbox(): Promise<PackageSandbox> {
   };
   await inside(sh`
 rm -rf /usr/sbin/policy-rc.d /root/.rpmdb /var/lib/rpm /root/.bashrc /var/lib/konverge
+${forgetAutomaticMarks}
 # Tests of dnf empty dpkg's database, also on a machine that has none.
 mkdir -p /var/lib/dpkg
 # These hooks take half the time of an installation, and do nothing for the tests' packages.

@@ -1,7 +1,8 @@
 import { fakeFacts, host, type Plan, realHosts } from '../../entries/testing.ts';
 import type { Change, HostView, Step } from '../../lib/index.ts';
-import { sh } from '../../lib/script/sh.ts';
+import { lines, sh } from '../../lib/script/sh.ts';
 import { fakeSystemd } from './fake-systemctl.ts';
+import { forgetAutomaticMarks } from './package-sandbox.ts';
 import { converge, runOn, sessionOn } from './resource-harness.ts';
 import { type Sandbox, sandbox } from './sandbox.ts';
 
@@ -15,7 +16,7 @@ export async function createRoleMachine(...moreLayers: readonly string[]): Promi
   await fakeSystemd(box);
   // Hide the test machine's own runtime packages, which the roles would reject as conflicts.
   const hidePackages = sh`cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\n\n" } !/^Package: (containerd|docker|runc|etcd)/' status >status.new && cp status.new status`;
-  await runOn('dash', hidePackages, box.environment);
+  await runOn('dash', lines(hidePackages, forgetAutomaticMarks), box.environment);
   return box;
 }
 

@@ -16,8 +16,8 @@ export function selectShells(setting = 'all'): readonly Shell[] {
 /** The shells that this run tests. */
 export const shells = selectShells(process.env['KONVERGE_SHELLS']);
 
-/** The oldest supported bash: `sh` on release 9 of the RHEL family is 5.1. Tests run it as other users too, so it is not in a home. */
-const oldestBash = { version: '5.1.16', parent: '/usr/local/lib/konverge-test' };
+/** The oldest supported bash: `sh` on release 9 of the RHEL family is 5.1. Tests run it as other users too, and some hide /usr/local. */
+const oldestBash = { version: '5.1.16', parent: '/usr/lib/konverge-test' };
 const environmentName = `bash-${oldestBash.version}`;
 
 export const oldestBashPath = join(oldestBash.parent, environmentName, 'bin/bash');

@@ -54,7 +54,7 @@ describe('command', () => {
     const resource = command('x', { run: sh`:`, unless: sh`false`, changes, timeout: 7, what: 'w' });
     expect(resource.diff({ satisfied: false }, noPriorChanges)).toEqual(changes);
     await resource.apply(host, { satisfied: false }, noPriorChanges);
-    expect(calls).toEqual([{ what: 'w', timeout: 7 }]);
+    expect(calls).toEqual([{ what: 'w', timeout: 7, runsOnce: true }]);
   });
 });
 
@@ -120,7 +120,7 @@ describe('output', () => {
     const resource = output('t', { run: sh`:`, parse: (text) => secret(text), secret: true, timeout: 9 });
     const out = await resource.apply(host, { satisfied: false }, noPriorChanges);
     expect(isSecret(out)).toBe(true);
-    expect(calls).toEqual([{ what: 't', timeout: 9, secret: true }]);
+    expect(calls).toEqual([{ what: 't', timeout: 9, secret: true, runsOnce: true }]);
     expect(redact('got abcdef.0123456789 and second-line')).toBe('got ••••• and •••••');
   });
 });

@@ -224,5 +224,5 @@ test.each<[string, FirewallRuleOptions, Record<string, string>]>([
   const declared = subjectsOf(firewallRule('2222/tcp', options));
   expect(
     subjectsOf(firewallRule('2222/tcp')).map((subject) => presenceProbe(subject, declared)?.parse(output)),
-  ).toEqual([{ state }]);
+  ).toEqual([{ state, ...(state === 'present' && { caution: 'it applies to the SSH connection of this run' }) }]);
 });

@@ -80,7 +80,9 @@ const runsNextWord = /(?:^| )(?:eval|trap|(?:\S*\/)?sh -[a-z]*c)$/;
 
 function recordWord({ found }: Scanner, { source, value, hasExpansion }: Word, before: readonly string[]): void {
   if (source === value) return;
-  if (!hasExpansion && runsNextWord.test(before.slice(-2).join(' '))) found.push({ text: value, kind: 'command' });
+  // systemd turns `$$` in an argument into `$`.
+  const command = before.includes('systemd-run') ? value.replaceAll('$$', '$') : value;
+  if (!hasExpansion && runsNextWord.test(before.slice(-2).join(' '))) found.push({ text: command, kind: 'command' });
   else if (/\$\(|\n/.test(value))
     found.push({ text: /^\w+=/.test(source) ? value.replace(/^\w+=/, '') : value, kind: 'text' });
 }

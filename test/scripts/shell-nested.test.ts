@@ -33,3 +33,9 @@ test('reads any text to its end', () => {
     { seed: 1, numRuns: 2000 },
   );
 });
+
+test('finds the command of systemd-run as its shell receives it', () => {
+  expect(findNestedScripts("systemd-run --quiet sh -c 'echo $$(date) $$$$'")).toEqual([
+    { text: 'echo $(date) $$', kind: 'command' },
+  ]);
+});

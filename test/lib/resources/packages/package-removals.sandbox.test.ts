@@ -64,7 +64,7 @@ async function host(manager: keyof typeof repos, ...installed: readonly string[]
   await box.inside(
     manager === 'apt'
       ? sh`
-rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/* /var/lib/dpkg/triggers/* /var/lib/apt/extended_states
+rm -rf /etc/apt/sources.list.d/* /var/lib/apt/lists/* /var/lib/dpkg/triggers/* /etc/sudo.conf
 printf 'Package: placeholder\nStatus: install ok installed\nVersion: 1\nArchitecture: all\n' >/var/lib/dpkg/status
 echo ${`deb [trusted=yes] file:${repos.apt} ./`} >/etc/apt/sources.list
 apt-get update && apt-get -y install ${installed}`

@@ -84,7 +84,7 @@ async function observe(server, given: Case, shared, transport, at?: number) {
   const fixtures = { ...shared, namespace: randomUUID() };
   const host = await createMachine(given);
   for (const [name, script] of Object.entries(given.stubs ?? {})) await host.stub(name, script);
-  await host.sh(sh`rm -rf /var/lib/konverge; mkdir /run/work; cd /run/work; ${given.setup?.(fixtures) ?? sh`:`}`);
+  await host.sh(sh`rm -rf /var/lib/konverge; mkdir /run/case; cd /run/case; ${given.setup?.(fixtures) ?? sh`:`}`);
   if (given.before !== undefined) await host.ensure(given.before(fixtures));
 
   let commands = 0;
@@ -94,14 +94,14 @@ async function observe(server, given: Case, shared, transport, at?: number) {
     // The offline pass runs this too.
     outcome = undefined;
     const resources = [given.resource(fixtures)].flat(2);
-    const handler = onChange('handler', { of: resources.slice(-1), run: sh`echo handled >>/run/work/handled` });
+    const handler = onChange('handler', { of: resources.slice(-1), run: sh`echo handled >>/run/case/handled` });
     const result = (await ensure(...resources, handler)).at(-2);
     outcome = { status: result.status, out: given.needsOutput && result.out };
   };
   const { error, events, notes, leftovers } = await runWithCut(server, host, role, { transport, cut });
 
   const [runs, handled] = await Promise.all(
-    ['runs', 'handled'].map((name) => host.sh(sh`cat /run/work/${name} 2>/dev/null || :`)),
+    ['runs', 'handled'].map((name) => host.sh(sh`cat /run/case/${name} 2>/dev/null || :`)),
   );
   return {
     commands,

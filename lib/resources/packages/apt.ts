@@ -56,7 +56,7 @@ esac`;
 export type RemovalCheck = (specs: readonly string[]) => Promise<unknown>;
 
 /**
- * Runs an installation with `--no-remove` first. A simulation before the apply cannot foresee every removal, because
+ * Runs an installation with `--no-remove` first. A simulation before the apply cannot predict every removal, because
  * the apply may refresh the lists or finish an interrupted transaction.
  */
 async function runInstall(

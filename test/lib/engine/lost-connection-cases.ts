@@ -22,7 +22,7 @@ export interface Case {
   readonly needs?: 'systemd' | 'packages' | 'ufw' | 'podman' | 'api-server';
   /** Stubs of programs that would change the kernel, or need a booted host. */
   readonly stubs?: Readonly<Record<string, string>>;
-  /** Runs in /run/work. */
+  /** Runs in /run/case. */
   readonly setup?: (fixtures: Fixtures) => Script;
   /** Is applied first, without a disturbance. */
   readonly before?: (fixtures: Fixtures) => AnyResource;
@@ -34,7 +34,7 @@ export interface Case {
   readonly hasNoCommand?: true;
 }
 
-const work = '/run/work';
+const work = '/run/case';
 const conf = `${work}/app.conf`;
 const withConf = (text: string) => () => sh`printf %s ${text} >${conf}`;
 /** A user's script that must not run twice. It prints, which the lost connection must not turn into a failure. */

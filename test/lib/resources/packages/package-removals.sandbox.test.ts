@@ -149,7 +149,7 @@ describe('apt', { timeout: 120_000 }, () => {
     );
   });
 
-  test('a removal that only the real command can foresee is refused too', async () => {
+  test('a removal that only the real command detects is refused too', async () => {
     const box = await host('apt', 'wall');
     const file = pkgFile({ from: `${repos.apt}/rival_${version}_all.deb` });
     await box.inside(sh`rm -rf /var/lib/apt/lists/*`);

@@ -77,7 +77,7 @@ async function createMachine({ needs }: Case) {
 }
 
 /** The commands that record a change for the test's own handler, and run that. */
-const isOfHandler = (script: string): boolean => /work\/handled|change=\$\(cat \/proc/.test(script);
+const isOfHandler = (script: string): boolean => /case\/handled|change=\$\(cat \/proc/.test(script);
 
 /** Runs the case on a new host, and cuts the connection during the command with the index `at`. */
 async function observe(server, given: Case, shared, transport, at?: number) {

@@ -1,4 +1,4 @@
-// What resources.sandbox.test.ts runs: for each resource, the ways in which a secret can reach it.
+// What resources.servers.test.ts runs: for each resource, the ways in which a secret can reach it.
 
 import { hash } from 'node:crypto';
 import { type Ensurable, type RoleContext, type Secret, secretText, sh } from '../../../lib/index.ts';
@@ -13,10 +13,13 @@ interface Given {
   /** A server that answers with the request's headers. */
   readonly url: string;
   readonly context: RoleContext;
+  /** Of an API server that has the Secret `old`. It is empty without `onApiServer`. */
+  readonly kubeconfig: string;
 }
 
 export interface CanaryCase {
   readonly title: string;
+  readonly onApiServer?: true;
   /** An existing file. */
   readonly file?: readonly [path: string, content: string, mode: number];
   readonly create: (given: Given) => Ensurable | Promise<Ensurable>;
@@ -24,6 +27,7 @@ export interface CanaryCase {
   readonly failsWith?: string;
 }
 
+const chart = `${import.meta.dirname}/canary-chart`;
 const path = '/etc/canary/app.conf';
 /** Only root can enter its directory. */
 export const inPrivateDirectory = '/etc/canary/private/app.conf';
@@ -205,6 +209,38 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
     },
   ],
   user: [{ title: 'a password', create: ({ token }) => k.user('canary', { password: token, createHome: false }) }],
+  manifest: [
+    {
+      title: 'replaces the value of a Secret',
+      onApiServer: true,
+      create: ({ token, kubeconfig }) =>
+        k.manifest('old', {
+          kubeconfig,
+          documents: [
+            {
+              apiVersion: 'v1',
+              kind: 'Secret',
+              metadata: { name: 'old', namespace: 'default' },
+              stringData: { token },
+            },
+          ],
+        }),
+    },
+  ],
+  helmRelease: [
+    {
+      title: 'a value reaches a Secret and a ConfigMap',
+      onApiServer: true,
+      create: ({ token, kubeconfig }) =>
+        k.helmRelease('app', {
+          kubeconfig,
+          namespace: 'default',
+          chart: { path: chart },
+          values: { token },
+          wait: false,
+        }),
+    },
+  ],
   secretFileContent: [
     {
       title: 'is copied without a mode',
@@ -215,9 +251,6 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
     },
   ],
 };
-
-/** These take secrets too, but need an API server, so they have no case here. */
-export const onApiServer: readonly string[] = ['helmRelease', 'manifest'];
 
 /** These take no secret and show no old text. secret-options.test.ts checks the first. */
 export const withoutSecrets: readonly string[] =

@@ -11,6 +11,7 @@ import * as localTransport from '../../../lib/connection/local-transport.ts';
 import { newestStrictLevel } from '../../../lib/core/mistakes.ts';
 import { play, playbook, secret, sh, tasks } from '../../../lib/index.ts';
 import * as resources from '../../support/all-resources.ts';
+import { type ApiServer, startApiServer } from '../../support/api-server.ts';
 import { fakeSystemd } from '../../support/fake-systemctl.ts';
 import { localProject } from '../../support/local-project.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';
@@ -22,7 +23,6 @@ import {
   inPrivateDirectory,
   newCanary,
   oldCanary,
-  onApiServer,
   withoutSecrets,
 } from './resource-canaries.ts';
 
@@ -39,6 +39,19 @@ function wrapLocalHost(wrap: readonly string[]): void {
 const server = createServer((request, response) => response.end(JSON.stringify(request.headers)));
 beforeAll(() => once(server.listen(0, '127.0.0.1'), 'listening'));
 afterAll(() => void server.close());
+
+let apiServer: Promise<ApiServer> | undefined;
+afterAll(async () => (await apiServer)?.stop());
+
+/** Gives the host kubectl and helm, and returns the kubeconfig. */
+async function connectToApiServer(box: Sandbox): Promise<string> {
+  const api = await (apiServer ??= startApiServer());
+  const script = sh`for folder in ${api.environment().path ?? []}; do ln -sf "$folder"/* /usr/local/sbin; done
+kubectl() { /usr/local/sbin/kubectl --kubeconfig ${api.kubeconfig} "$@"; }
+kubectl get secret old || kubectl create secret generic old --from-literal=token=${oldCanary}`;
+  expect((await runOn('dash', script, box.environment)).code).toBe(0);
+  return api.kubeconfig;
+}
 
 const marker = '/etc/canary/sandbox';
 const canaries = [oldCanary, newCanary].map((value) => ({ name: value, value }));
@@ -74,20 +87,20 @@ done`;
   return stdout.toString() + stderr.toString();
 }
 
-const bookOf = ({ create }: CanaryCase) =>
+const bookOf = ({ create }: CanaryCase, kubeconfig: string) =>
   playbook('canary', ({ all }) => [
     play('Run the resource', all, [
       tasks('canary', async (context) => {
         const isInSandbox = { script: sh`[ -e ${marker} ]`, parse: () => true, assumed: true };
         await context.read(isInSandbox);
         const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
-        await context.ensure(await create({ token: secret(newCanary), url, context }));
+        await context.ensure(await create({ token: secret(newCanary), url, context, kubeconfig }));
       }),
     ]),
   ]);
 
 test('every resource has cases, or needs none', () => {
-  const listed = [...Object.keys(canaryCases), ...onApiServer, ...withoutSecrets];
+  const listed = [...Object.keys(canaryCases), ...withoutSecrets];
   expect(listed.toSorted()).toEqual(Object.keys(resources).toSorted());
 });
 
@@ -97,13 +110,14 @@ const cases = Object.entries(canaryCases).flatMap(([name, list]) =>
 
 test.each(cases)('%s: %s', async (_name, _title, each) => {
   const [box, folder] = [await createHost(each), await tempDir()];
+  const book = bookOf(each, each.onApiServer ? await connectToApiServer(box) : '');
   const run = localProject(folder, ['web1']);
   const konverge = { strict: newestStrictLevel, id: 'canary-0123abcd', accept: ['types-not-checked'] };
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', konverge }));
   const reports = (name: string) => ['junit', 'report', 'log'].flatMap((kind) => [`--${kind}`, `${name}-${kind}`]);
 
-  const check = await run(bookOf(each), '--check', '--diff', '--verbose', '--out', 'plan', ...reports('check'));
-  const apply = await run(bookOf(each), '--json', '--diff', '--verbose', ...reports('apply'));
+  const check = await run(book, '--check', '--diff', '--verbose', '--out', 'plan', ...reports('check'));
+  const apply = await run(book, '--json', '--diff', '--verbose', ...reports('apply'));
 
   const written = ['plan', ...reports('check'), ...reports('apply')].map((name) => join(folder, name));
   const outputs = {

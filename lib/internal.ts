@@ -117,6 +117,8 @@ export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';
 export { undoRecord } from './resources/records/undo-record.ts';
+export { rollbackDir } from './resources/rollback/store.ts';
+export { nothingToUndo } from './resources/rollback/undo.ts';
 export { serviceWithReload } from './resources/services/service.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export {

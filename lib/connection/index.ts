@@ -10,6 +10,7 @@ import { type ConnectOptions, defaultConnectTimeoutMs, resolveLimits, type Targe
 export type { RunOptions, Session } from './session.ts';
 export { type ConnectionSetting, listConnectionSettings } from './ssh/effective-settings.ts';
 export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
+export { isLoginRejected } from './ssh/login-error.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**

@@ -28,6 +28,7 @@ import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
+import type { Turns } from './rollback/turns.ts';
 import type { DeclarationTracker, RoleTracker } from './undeclared/tracker.ts';
 import type { StartActivity } from './waiting.ts';
 import type { Watches } from './watches.ts';
@@ -64,6 +65,7 @@ export interface RunState extends ProgramRun {
   /** Set if the project has an id. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly packages?: PackageDeclarations;
+  readonly turns?: Turns;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
 }
@@ -265,6 +267,9 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       run.emit({ type: 'resource', host, role, ...on, kind, id, status, changes: reported, ms });
     },
     reportOutput: (what, line) => run.emit({ type: 'output', host, role, what, line }),
+    reportRollback: (id, status, resources) => run.emit({ type: 'rollback', host, role, ...on, id, status, resources }),
+    turns: run.turns,
+    logIn: target.logIn,
   };
 }
 

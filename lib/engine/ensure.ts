@@ -10,6 +10,7 @@ import { probeAll } from './ensure-steps/probe.ts';
 import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
 import { assertConverged, checkForConflicts } from './ensure-steps/verify.ts';
 import { resourceTitle } from './results.ts';
+import { startRollbacks } from './rollback/group.ts';
 
 export type { EnsureContext };
 
@@ -28,25 +29,31 @@ export async function ensureAll(
 
   // 2. Refuse before anything is changed, then list the changes of each resource. --check ends here.
   await throwIfAnyRefused(call);
+  startRollbacks(call);
   const outcomes: Outcome<unknown>[] = [];
   for (const item of call.items) {
-    const outcome = await diffAndReport(call, item, async (changes) => {
-      if (changes.length === 0) return unchanged;
-      if (context.check) return { status: 'would-change', out: undefined };
-
-      // 3. Apply. The same round trip probes again.
-      const applied = await applyAndReprobe(call, item);
-
-      // 4. The diff must now be empty.
-      assertConverged(call, item, applied);
-      if (item.resource.invalidatesFacts === true) await context.refreshFacts?.();
-      return applied.outcome;
-    });
-    outcomes.push(outcome);
+    const converge = (): Promise<Outcome<unknown>> => convergeItem(call, item);
+    outcomes.push(await (item.rollback?.protect(item, converge) ?? converge()));
   }
 
   if (!context.check) await checkForConflicts(call);
   return outcomes;
+}
+
+function convergeItem(call: EnsureCall, item: Item): Promise<Outcome<unknown>> {
+  const { context } = call;
+  return diffAndReport(call, item, async (changes) => {
+    if (changes.length === 0) return unchanged;
+    if (context.check) return { status: 'would-change', out: undefined };
+
+    // 3. Apply. The same round trip probes again.
+    const applied = await applyAndReprobe(call, item);
+
+    // 4. The diff must now be empty.
+    assertConverged(call, item, applied);
+    if (item.resource.invalidatesFacts === true) await context.refreshFacts?.();
+    return applied.outcome;
+  });
 }
 
 /** Calls `converge` with the resource's changes, and reports the result or the failure. */

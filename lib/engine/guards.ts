@@ -2,6 +2,7 @@
 
 import { badInput, KonvergeError } from '../core/errors.ts';
 import type { AnyResource } from '../resources/contract.ts';
+import { assertLoginChecksProtect } from '../resources/rollback/with-rollback.ts';
 import { traitsOf } from '../resources/traits.ts';
 import type { Caller } from './caller.ts';
 import type { FailureLog } from './failures.ts';
@@ -54,7 +55,8 @@ function missingAwait({ kind, caller }: Call, event: string): KonvergeError {
 
 /**
  * Returns a check to call on each `ensure` of one role on one host. Two different contents for one file would overwrite
- * each other and report a change in every run. After a failure, the role may restore a file. @throws BadInput
+ * each other and report a change in every run. After a failure, the role may restore a file. It also finds a
+ * `loginCheck` outside `withRollback`. @throws BadInput
  */
 export function createConflictCheck(
   failures: Pick<FailureLog, 'subscribe'>,
@@ -62,6 +64,7 @@ export function createConflictCheck(
   const digests = new Map<string, string>();
   failures.subscribe(() => digests.clear());
   return (resources) => {
+    assertLoginChecksProtect(resources);
     for (const resource of resources) {
       const digest = resource.evidence?.digest;
       if (digest === undefined || !traitsOf(resource).hasOneContent) continue;

@@ -17,6 +17,7 @@ import { assertSupportedSystem } from '../resources/facts/unavailable.ts';
 import type { Script } from '../script/sh.ts';
 import { createLockHolder, type LockHolder, waitForHostLock } from './host-lock.ts';
 import { createLogins, type Login } from './logins.ts';
+import { createLogIn, type LogIn } from './rollback/new-login.ts';
 import { parseUnprivilegedUser, type UnprivilegedUser, unprivilegedUserScript } from './without-root.ts';
 
 /** A host with an open session and its facts. Its lock is held, except with `--check`. */
@@ -28,6 +29,7 @@ export interface ConnectedHost {
   readonly unprivileged?: UnprivilegedUser | undefined;
   /** Gathers the facts again. Roles that start later receive the new ones. */
   refreshFacts?(): Promise<void>;
+  readonly logIn?: LogIn;
 }
 
 /** The connections of a run. Each host is connected once, on first use. */
@@ -134,7 +136,7 @@ const lockHost = (session: Session, host: Host, holder: string, options: HostPoo
 async function withFacts(
   host: Host,
   session: Session,
-  { firstProbe }: HostPoolOptions,
+  { firstProbe, connection }: HostPoolOptions,
   onRefreshed: () => void,
 ): Promise<ConnectedHost> {
   const first = await readFacts(session, host, firstProbe);
@@ -143,6 +145,7 @@ async function withFacts(
     host,
     session,
     unprivileged: first.unprivileged,
+    logIn: createLogIn(host, (target, options) => openHostSession(target, { ...connection, ...options })),
     get facts() {
       return facts;
     },

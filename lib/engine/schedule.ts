@@ -18,6 +18,7 @@ import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
 import { withProgramFix } from './results.ts';
 import { trackChanges } from './role-changes.ts';
+import { createTurns } from './rollback/turns.ts';
 import { type FinishedBatch, findStopReason } from './stop.ts';
 import { during } from './waiting.ts';
 
@@ -57,7 +58,7 @@ export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]
   const owner = currentRun();
   owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
   try {
-    return await runInOrder({ ...run, packages: trackPackages(run, plays) }, plays);
+    return await runInOrder({ ...run, packages: trackPackages(run, plays), turns: createTurns() }, plays);
   } finally {
     owner.stage = {};
   }

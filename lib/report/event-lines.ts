@@ -62,6 +62,8 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
       return verbose
         ? [paint('dim', `  ${formatOrigin(event)} · ${oneLine(event.what)} | ${oneLine(event.line)}`)]
         : [];
+    case 'rollback':
+      return [formatRollback(event, paint)];
     case 'rescued':
       return formatFailure(event.error, { verbose, paint, isRescued: true }).split('\n');
     case 'host-failed':
@@ -76,6 +78,14 @@ function formatWaiting({ hosts, role, what, line, ms }: EventOfType<'waiting'>):
   const origin = [formatHostList(hosts), role].filter(Boolean).join(' · ');
   const output = line === undefined ? '' : `; last output: ${oneLine(line)}`;
   return `… ${origin === '' ? '' : `${origin}: `}waiting for ${oneLine(what)} (${formatElapsed(ms)})${output}`;
+}
+
+function formatRollback(event: EventOfType<'rollback'>, paint: Paint): string {
+  const origin = formatOrigin(event);
+  const resources = oneLine(event.resources.join(', '));
+  if (event.status === 'planned') return paint('dim', `↺ ${origin}: a failure would roll back ${resources}`);
+  if (event.status === 'restored') return paint('yellow', `↺ ${origin}: rolled back ${resources}`);
+  return paint('red', `↺ ${origin}: could not roll back ${resources}`);
 }
 
 /** Prints nothing for a failed resource, because the `host-failed` or `rescued` event that follows has the details. */

@@ -6,6 +6,9 @@ export const eventSchemaVersion = 1;
 
 export type ResourceStatus = 'ok' | 'changed' | 'would-change' | 'failed';
 
+/** `planned` occurs only with `--check`, and says what a failure would restore. */
+export type RollbackStatus = 'planned' | 'restored' | 'failed';
+
 /** Whether a resource has changed, or would change under `--check`. */
 export const isChange = ({ status }: { readonly status: ResourceStatus }): boolean =>
   status === 'changed' || status === 'would-change';
@@ -37,6 +40,17 @@ export type RunEvent =
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
   /** Repeated while hosts are busy for a long time. `line` is the last output, and `ms` the time that `what` has taken. */
   | { type: 'waiting'; hosts: readonly string[]; role?: string; what: string; line?: string; ms: number; at: number }
+  /** The `resources` of a `withRollback`, each as its kind and id. Their own events have reported them as changed or failed. */
+  | {
+      type: 'rollback';
+      host: string;
+      role: string;
+      on?: string;
+      id: string;
+      status: RollbackStatus;
+      resources: readonly string[];
+      at: number;
+    }
   /** An `ensure` failed and the role caught the error. Emitted when the role ends. */
   | { type: 'rescued'; host: string; role: string; error: KonvergeError; at: number }
   | { type: 'role-end'; host: string; play: string; role: string; ms: number; trips: number; at: number }

@@ -9,6 +9,8 @@ export { locally } from './locally.ts';
 export * from './packages/index.ts';
 export { precondition } from './precondition.ts';
 export { type PipOptions, pip, pipAbsent } from './python/pip.ts';
+export { type LoginCheckOptions, loginCheck } from './rollback/login-check.ts';
+export { withRollback } from './rollback/with-rollback.ts';
 export { service } from './services/service.ts';
 export { unit } from './services/unit.ts';
 export { unitAbsent } from './services/unit-absent.ts';

@@ -1,5 +1,6 @@
 import type { KonvergeError } from '../core/errors.ts';
 import type { Probe, Resource } from './contract.ts';
+import { nothingToUndo } from './rollback/undo.ts';
 
 export interface PreconditionOptions<State> {
   readonly probe: Probe<State>;
@@ -24,5 +25,5 @@ export function precondition<State>(
   id: string,
   { probe, refuse }: PreconditionOptions<State>,
 ): Resource<State> {
-  return { kind, id, probe, refuse, diff: () => [], apply: () => Promise.resolve() };
+  return { kind, id, probe, refuse, diff: () => [], apply: () => Promise.resolve(), ...nothingToUndo };
 }

@@ -12,6 +12,8 @@ export type Query =
   | { readonly kind: 'parts'; readonly parts: readonly AnyResource[]; readonly marker: string }
   | { readonly kind: 'packages' | 'firewall' }
   | { readonly kind: 'reboot'; readonly isDefault: boolean; readonly hasOnce: boolean }
+  /** It reads or keeps the state of a rollback. Fake hosts answer it with nothing, and do not record it. */
+  | { readonly kind: 'rollback' }
   /** `output` is that of a working host on which the resource was never applied. */
   | { readonly kind: 'fixed'; readonly output: string };
 

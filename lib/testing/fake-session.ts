@@ -4,6 +4,7 @@ import type { ConnectedHost } from '../engine/host-pool.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
+import { queryOf } from '../resources/query.ts';
 import { publishScripts } from '../script/sent-scripts.ts';
 import type { Script } from '../script/sh.ts';
 import { fakeFacts } from './hosts.ts';
@@ -62,7 +63,10 @@ function createFakeSession(host: string, responder: Responder): Session {
       trips += 1;
       publishScripts({ to: 'fake', scripts: scripts.map(({ text }) => text), stdin });
       // In a request that is not repeatable, the first script writes and the rest are probes.
-      return scripts.map((script, i) => (repeatable || i > 0 ? runProbe(script) : toResult(responder.write(script))));
+      return scripts.map((script, i) => {
+        if (queryOf(script)?.kind === 'rollback') return toResult('');
+        return repeatable || i > 0 ? runProbe(script) : toResult(responder.write(script));
+      });
     },
     upload: () => Promise.resolve(),
     lock: () => Promise.resolve(),

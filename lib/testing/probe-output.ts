@@ -48,6 +48,8 @@ function queryOutput(machine: FakeMachine, query: Query, id: string): string {
       return findOutput(machine, query.path, query.depth);
     case 'mount':
       return mountOutput(machine, query.path);
+    case 'rollback':
+      return '';
     case 'packages':
       return packagesOutput(machine);
     case 'firewall':

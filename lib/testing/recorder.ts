@@ -1,9 +1,10 @@
 import type { Session } from '../connection/session.ts';
 import type { Emit } from '../engine/emit.ts';
-import type { ResourceStatus, Undeclared } from '../report/events.ts';
+import type { EventOfType, ResourceStatus, Undeclared } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
+import { queryOf } from '../resources/query.ts';
 
-/** A resource that differed from its desired state, or a wait whose condition was not met at first. */
+/** A resource that differed from its desired state, a wait whose condition was not met at first, or a rollback. */
 export interface AppliedChange {
   /** The host on which the change happened. */
   readonly host: string;
@@ -44,6 +45,12 @@ interface Recorder {
   watch(session: Session): Session;
 }
 
+function toAppliedChange(event: Omit<EventOfType<'rollback'>, 'at'>): AppliedChange {
+  const { host: by, on: host = by, id, status, resources } = event;
+  const changes = resources.map((title) => ({ path: `restore ${title}` }));
+  return { host, by, name: `rollback ${id}`, status: status === 'failed' ? 'failed' : 'changed', changes, ran: [] };
+}
+
 export function createRecorder(): Recorder {
   const appliedChanges: AppliedChange[] = [];
   const notes: string[] = [];
@@ -57,6 +64,7 @@ export function createRecorder(): Recorder {
     },
     record(event) {
       if (event.type === 'note') notes.push(event.text);
+      if (event.type === 'rollback' && event.status !== 'planned') appliedChanges.push(toAppliedChange(event));
       if (event.type !== 'resource') return;
       const { host: by, on: host = by, kind, id, status, changes } = event;
       const ran = written.get(host) ?? [];
@@ -76,7 +84,7 @@ export function createRecorder(): Recorder {
       close: () => session.close(),
       run(scripts, options = {}) {
         const [script] = scripts;
-        if (options.repeatable !== true && script !== undefined) {
+        if (options.repeatable !== true && script !== undefined && queryOf(script)?.kind !== 'rollback') {
           const ran = { text: script.text, stdin: Buffer.isBuffer(options.stdin) ? options.stdin.toString() : '' };
           written.set(session.host, [...(written.get(session.host) ?? []), ran]);
         }

@@ -45,6 +45,10 @@ export const isOutOfAttempts = (error: unknown): boolean => /too many authentica
 export const isAuthenticationFailure = (error: unknown): boolean =>
   parseError(error).level === 'client-authentication' || isOutOfAttempts(error);
 
+/** Whether the host has answered and refused the login or sudo. Trying again could lock the account. */
+export const isLoginRejected = ({ code, cause }: KonvergeError): boolean =>
+  code === 'BecomeFailed' || cause instanceof HostKeyRejected || isAuthenticationFailure(cause);
+
 function diagnoseLogin(error: unknown, attempt: LoginAttempt): Diagnostic {
   const { host, port } = attempt.host;
   const { level, code, message } = parseError(error);

@@ -29,6 +29,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   await context.beforeApply();
   if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
   await context.recordSubjects?.(resourcesOf(itemsFrom(call, item)));
+  await item.rollback?.beforeApply(item);
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => sendBatch(call, item).then(() => applyOrReplay(call, item));
   // The id of a wait names its condition.
@@ -58,7 +59,8 @@ async function applyWithRetry(
   const probed = resourcesOf(toReprobe);
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const session = item.sent?.replay ?? context.session;
-  const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), stamp);
+  const prelude = item.rollback?.guard(stamp) ?? stamp;
+  const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), prelude);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   Object.assign(writer, runAccess(context, item));
   try {

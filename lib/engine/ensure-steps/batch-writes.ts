@@ -60,8 +60,8 @@ function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
     if (item !== first) checks.push({ script: write.isAsProbed });
     if (resource.diff(state, call.prior).length === 0) continue;
     if (write.command === undefined || write.command.stdin.length > inlineLimit) break;
-    // A watch needs a command of its own before the write.
-    if (watches.has(resourceTitle(resource))) break;
+    // A watch or a rollback needs a command of its own before the write.
+    if (watches.has(resourceTitle(resource)) || item.rollback !== undefined) break;
     const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
     const command = { ...write.command, script: lines(stamp ?? sh``, write.command.script) };
     writes.push({ item, command, steps: [...checks, command, { script: write.isConverged }] });

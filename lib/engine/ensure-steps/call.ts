@@ -1,12 +1,13 @@
 // The data that the steps of one `ensure` call share.
 
 import type { Session } from '../../connection/session.ts';
-import type { ResourceStatus } from '../../report/events.ts';
+import type { ResourceStatus, RollbackStatus } from '../../report/events.ts';
 import type {
   AnyResource,
   Change,
   CommandResult,
   DeclaredPackage,
+  Outcome,
   PriorChanges,
   Reader,
   RunProgress,
@@ -14,6 +15,8 @@ import type {
 import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
+import type { LogIn } from '../rollback/new-login.ts';
+import type { Turns } from '../rollback/turns.ts';
 import type { Watches } from '../watches.ts';
 import type { UnprivilegedUser } from '../without-root.ts';
 import type { WriterSession } from '../writer.ts';
@@ -52,6 +55,10 @@ export interface EnsureContext {
   startActivity?(what: string): (() => void) | undefined;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
   reportOutput(command: string, line: string): void;
+  reportRollback?(id: string, status: RollbackStatus, resources: readonly string[]): void;
+  readonly turns?: Turns | undefined;
+  /** Fake hosts lack it. */
+  readonly logIn?: LogIn | undefined;
 }
 
 /** A resource that is about to be applied. */
@@ -89,6 +96,18 @@ export interface Item {
   notes?: Set<string>;
   /** Set if its write has run in a batch. `replay` answers that command with the stored result. */
   sent?: { readonly replay: WriterSession; readonly isLast: boolean };
+  /** Set within `withRollback`. */
+  rollback?: Rollback;
+}
+
+/** Follows the items of one `withRollback`. */
+export interface Rollback {
+  /** Calls `converge` when it is the host's turn. If that fails, it restores the previous state of all its items. */
+  protect(item: Item, converge: () => Promise<Outcome<unknown>>): Promise<Outcome<unknown>>;
+  /** Saves the state that the apply replaces. */
+  beforeApply(item: Item): Promise<void>;
+  /** Makes the prelude of a command fail if the host has rolled back by itself. */
+  guard(prelude: Script | undefined): Script | undefined;
 }
 
 /** Returns the item and those that follow it. */

@@ -10,7 +10,7 @@ import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { traitsOf } from '../traits.ts';
 
-const backupRoot = `${rootStateDir}/rollback`;
+export const backupRoot = `${rootStateDir}/rollback`;
 
 /** Holds `item`, a copy of the path, or `absent`. It exists from the first change until a validation has passed. */
 export const backupDir = (path: string): string => `${backupRoot}/${hash('sha256', path).slice(0, 32)}`;
@@ -28,36 +28,23 @@ function hasAncestorIn(paths: ReadonlySet<string>, path: string): boolean {
   return parent !== path && (paths.has(parent) || hasAncestorIn(paths, parent));
 }
 
-const toArguments = (path: string): Script =>
-  sh`${posix.dirname(path)} ${posix.basename(path)} ${statePath(backupDir(path))}`;
+const toArguments = (path: string, copyDir: Script): Script =>
+  sh`${posix.dirname(path)} ${posix.basename(path)} ${copyDir}`;
 
-/** An existing copy is kept: after an interrupted run, it is the last version that passed the validation. */
-export async function saveFiles(host: Writer, resource: AnyResource): Promise<void> {
-  const paths = restorablePaths(resource);
-  if (paths.length === 0) return;
-  const script = lines(
+/** Defines the functions that `savePath` and `restorePath` call. Scripts that are stored on hosts call `restore` too. */
+export const defineCopies = (): Script =>
+  lines(
     defineSafePath(),
     removal,
-    sh`mkdir -p ${statePath(rootStateDir)} && (umask 077 && mkdir -p ${statePath(backupRoot)}) || exit
-save() (
+    sh`save() (
   [ ! -d "$3" ] || exit 0
   remove_tree "$3.new" && mkdir "$3.new" || exit 1
   enter_dir "$1"; code=$?
   case $code in 0 | 70) ;; *) exit "$code" ;; esac
   if [ "$code" = 0 ] && { [ -e "./$2" ] || [ -h "./$2" ]; }; then cp -a "./$2" "$3.new/item"; else : >"$3.new/absent"; fi &&
     mv "$3.new" "$3"
-)`,
-    ...paths.map((path) => sh`save ${toArguments(path)} || exit`),
-  );
-  await runWithExitCodes(host, script, safePathErrors(resource.id), { what: `save ${resource.id} for a rollback` });
-}
-
-/** Restores the saved paths, last first, and prints each. Sets `$unrestored` if one fails; its copy is then kept. */
-export const restoreFiles = (paths: readonly string[]): Script =>
-  lines(
-    defineSafePath(),
-    removal,
-    sh`restore() (
+)
+restore() (
   [ -d "$3" ] || exit 0
   if [ -e "$3/absent" ]; then
     enter_dir "$1"
@@ -69,9 +56,34 @@ export const restoreFiles = (paths: readonly string[]): Script =>
   fi
   remove_tree "$3"
   printf 'rolled back %s\n' "\${1%/}/$2"
-)
-unrestored=`,
-    ...paths.toReversed().map((path) => sh`restore ${toArguments(path)} || unrestored=1`),
+)`,
+  );
+
+export const createBackupRoot: Script = sh`mkdir -p ${statePath(rootStateDir)} && (umask 077 && mkdir -p ${statePath(backupRoot)})`;
+
+/** An existing copy is kept: after an interrupted run, it is the last version that is known to work. */
+export const savePath = (path: string, copyDir: Script): Script => sh`save ${toArguments(path, copyDir)}`;
+
+/** Moves the copy back, if there is one, and prints the path. */
+export const restorePath = (path: string, copyDir: Script): Script => sh`restore ${toArguments(path, copyDir)}`;
+
+export async function saveFiles(host: Writer, resource: AnyResource): Promise<void> {
+  const paths = restorablePaths(resource);
+  if (paths.length === 0) return;
+  const script = lines(
+    defineCopies(),
+    sh`${createBackupRoot} || exit`,
+    ...paths.map((path) => sh`${savePath(path, statePath(backupDir(path)))} || exit`),
+  );
+  await runWithExitCodes(host, script, safePathErrors(resource.id), { what: `save ${resource.id} for a rollback` });
+}
+
+/** Restores the saved paths, last first, and prints each. Sets `$unrestored` if one fails; its copy is then kept. */
+export const restoreFiles = (paths: readonly string[]): Script =>
+  lines(
+    defineCopies(),
+    sh`unrestored=`,
+    ...paths.toReversed().map((path) => sh`${restorePath(path, statePath(backupDir(path)))} || unrestored=1`),
   );
 
 export const discardBackups = (paths: readonly string[]): Script =>

@@ -101,12 +101,12 @@ function validationError({ unit, plan }: ServiceUpdate, code: number, output: st
   });
 }
 
-/** Sets `$warnings`. */
+/** Sets `$warnings`. systemd does not notice a restored unit file by itself, because that is older than the loaded one. */
 const validationScript = ({ script, savedPaths }: Validation): Script => sh`
 if ! ( ${script}
 ) </dev/null; then
   ${restoreFiles(savedPaths)}
-  if [ "$(property NeedDaemonReload)" = yes ]; then systemctl daemon-reload; fi
+  systemctl daemon-reload
   cat "$log" >&3
   if [ -z "$unrestored" ]; then exit ${rolledBackExitCode}; fi
   exit ${rollbackFailedExitCode}
@@ -145,7 +145,8 @@ function applyScript(update: ServiceUpdate): Script {
   );
 }
 
-const prelude = (unit: string): Script => sh`
+/** Defines `property` and `fail`, and sends all other output to a log. */
+export const prelude = (unit: string): Script => sh`
 log=$(mktemp) || exit
 trap 'rm -f "$log"' EXIT
 exec 3>&1 >"$log" 2>&1
@@ -162,7 +163,7 @@ fi`;
  * Removes both the runtime and the persistent enablement. Each command only removes one of them. They fail for a unit
  * whose file has been deleted, which cannot start any more.
  */
-const disableScript = (id: string): Script =>
+export const disableScript = (id: string): Script =>
   sh`systemctl disable --runtime --no-reload -- ${id} && systemctl disable -- ${id} ||
   { systemctl daemon-reload && [ "$(property LoadState)" = not-found ]; }`;
 
@@ -173,7 +174,7 @@ if [ "$(property LoadState)" = masked ]; then
 fi`;
 
 // reset-failed clears a previous start-limit-hit, which would block the start.
-const startScript = (unit: string, verb: 'start' | 'restart'): Script => sh`
+export const startScript = (unit: string, verb: 'start' | 'restart'): Script => sh`
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
 systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
 
@@ -193,7 +194,7 @@ mv -f ${path}.new ${path} || fail 'was updated, but its start record could not b
  * moment to show. Type=notify has reported readiness (systemd.service(5)) and only gets the first check, except after a
  * reload, where it may not have reported.
  */
-const stabilityCheck = (unit: string, isReloaded: boolean): Script => sh`
+export const stabilityCheck = (unit: string, isReloaded: boolean): Script => sh`
 restarts=$(property NRestarts)
 set -- 0.2 0.3 0.5
 ${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}

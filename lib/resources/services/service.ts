@@ -6,6 +6,7 @@ import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.t
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { undoneBy } from '../rollback/undo.ts';
 import { serviceSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import type { ConditionState } from '../unless.ts';
@@ -19,7 +20,8 @@ import {
   type UnitView,
 } from './pending-restart.ts';
 import { applyService, loadingAction, type ServicePlan } from './service-apply.ts';
-import { type ServiceState, serviceProbe } from './service-probe.ts';
+import { type ServiceState, serviceProbe, startRecordPath } from './service-probe.ts';
+import { undoService } from './service-undo.ts';
 import { withSshSocketNote } from './ssh-socket.ts';
 import { noManager, startUserManager } from './user-manager.ts';
 import { findUnverifiedAction, listMarkers, verifyService } from './verification.ts';
@@ -73,6 +75,7 @@ export function serviceWithReload(
   checkOptions(unit, desired);
   const { validate, verify, user } = desired;
   if (validate !== undefined) assertScript(`service ${unit}: validate`, validate);
+
   const id = user === undefined ? unit : `${unit} of ${user}`;
   const restart = collectDependencies('restart', desired.restartOn, id);
   const reload = collectDependencies('reload', desired.reloadOn, id);
@@ -83,11 +86,13 @@ export function serviceWithReload(
   const verification = verify && { unit, user, check: verify };
   const markers = verification ? listMarkers(verification) : [];
   const probedPaths = [...restart.paths, ...reload.paths, ...backupDirs, ...markers];
+
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
     const unverified = verification && findUnverifiedAction(verification, state);
     const view = { state, prior, isApplied: prior.changed(self), unverified };
     return planService(desired, [restart, reload], savedPaths, view);
   };
+
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
@@ -110,17 +115,24 @@ export function serviceWithReload(
         await startUserManager(host, user);
         state = self.probe.parse((await host.run(self.probe.script, { what: `systemctl show ${id}` })).stdout);
       }
+
       const plan = buildPlan(state, prior);
       const loaded = loadedVersions([restart, reload], state, plan.pending?.action === 'reload');
       // The record's time is that of the last reload, which other roles compare their files with.
       const isRecorded = dependencies.length > 0 && (!isUp(state) || plan.pending !== undefined);
       const record = isRecorded ? { restartDigest: restart.digest, reloadDigest: reload.digest, loaded } : undefined;
       const mustStayUp = desired.running === true;
+
       await applyService(host, { unit, user, plan, state, record, verification, mustStayUp, reloadCommand });
       if (verification && loadingAction(plan) !== undefined) await verifyService(host, verification, prior);
     },
     watches: listWatches(dependencies, validate !== undefined),
     manages: listSettings(id, desired),
+    ...undoneBy((state: ServiceState) => ({
+      ...undoService(unit, user, reload.items.length > 0 ? reloadCommand : undefined),
+      isRunning: isUp(state),
+      records: [startRecordPath(unit, user), ...markers, ...backupDirs],
+    })),
   };
   return self;
 }

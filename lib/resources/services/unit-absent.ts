@@ -10,6 +10,7 @@ import { onlyRootCan } from '../needs-root.ts';
 import { readFields } from '../parse.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
+import { undoneWithReload } from './unit.ts';
 import { checkUnitName, isTemplate, unitDir, unitFileName, unitPath } from './unit-name.ts';
 
 export interface UnitAbsentOptions {
@@ -48,6 +49,7 @@ export function unitAbsent(name: string, { dropIn }: UnitAbsentOptions = {}): Re
       needsStamp: true,
       absentSubjects: [fileSubject(path)],
     }),
+    ...(dropIn !== undefined && undoneWithReload),
     id: unitFileName(name, dropIn),
     needsRoot: onlyRootCan('remove system units'),
     probe: {

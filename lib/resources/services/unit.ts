@@ -12,6 +12,7 @@ import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file
 import { onlyRootCan } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
+import { undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
 import { checkUnitName, isTemplate, unitFileName, unitPath } from './unit-name.ts';
 
@@ -77,8 +78,12 @@ export function unit(name: string, { content, dropIn }: UnitOptions): Resource<U
       await loadUnit(host, name, path, isNew(state));
     },
     ...pickRestartTrigger(unitFile),
+    ...undoneWithReload,
   };
 }
+
+/** systemd must load a unit file again once it has been restored. */
+export const undoneWithReload = undoneBy(() => ({ load: sh`systemctl daemon-reload` }));
 
 function listNotes(name: string, dropIn: string | undefined, { load }: UnitState): readonly Note[] {
   const path = unitPath(name, dropIn);

@@ -46,7 +46,7 @@ export async function verifyService(host: Writer, verification: Verification, pr
       { what: `journalctl: ${unit}` },
     );
     const said = `${error.details.said ?? ''}\n${journal.stdout.toString()}`.trim();
-    const message = `${unit} did not pass its check, so its reload or restart stays pending: ${error.message}`;
+    const message = `${unit} did not pass its check: ${error.message}`;
     throw new KonvergeError(error.code, message, { ...error.details, said, touched: true });
   }
   await host.run(sh`rm -f ${statePaths(listMarkers(verification))}`, { what: `record the check of ${unit}` });

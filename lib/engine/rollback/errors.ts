@@ -1,0 +1,50 @@
+// Adds the result of a rollback to the error that has caused it.
+
+import { isUnreachable, KonvergeError } from '../../core/errors.ts';
+import { omitUndefined } from '../../core/objects.ts';
+import { appendCause } from '../../report/failure.ts';
+
+/** The titles of resources. */
+export interface RollbackScope {
+  /** Empty if all changes were made by an interrupted run. */
+  readonly restored: readonly string[];
+  /** What a service of the group has loaded, although it is not in the group. */
+  readonly kept: readonly string[];
+}
+
+export function rolledBackError(error: KonvergeError, host: string, { restored, kept }: RollbackScope): KonvergeError {
+  const changes = restored.length === 0 ? 'the changes of an interrupted run' : restored.join(', ');
+  const exception = kept.length === 0 ? '' : `, but not ${kept.join(', ')}`;
+  // The host has answered again.
+  const code = isUnreachable(error, host) ? 'CommandFailed' : error.code;
+  return withOutcome(error, `rolled back ${changes}${exception}`, { code });
+}
+
+export const failedRollbackError = (error: KonvergeError, output: string): KonvergeError =>
+  withOutcome(error, 'the rollback failed too', {
+    said: [error.details.said, 'The rollback:', output].filter(Boolean).join('\n'),
+  });
+
+export const unreachedError = (error: KonvergeError, deadlineSeconds: number | undefined): KonvergeError =>
+  withOutcome(
+    error,
+    deadlineSeconds === undefined
+      ? 'not rolled back yet: the next run repeats the checks'
+      : `the host rolls back by itself ${deadlineSeconds} s after the change`,
+  );
+
+function withOutcome(
+  error: KonvergeError,
+  outcome: string,
+  { code = error.code, said }: { readonly code?: string; readonly said?: string } = {},
+): KonvergeError {
+  // The first line is the headline.
+  const [headline = '', ...rest] = error.message.split('\n');
+  const message = [`${appendCause(headline, error.details)}; ${outcome}`, ...rest].join('\n');
+  return new KonvergeError(code, message, {
+    ...error.details,
+    ...omitUndefined({ said }),
+    touched: true,
+    statesImpact: true,
+  });
+}

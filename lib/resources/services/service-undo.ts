@@ -1,0 +1,60 @@
+// Returns a unit to the state that it had before `withRollback` made its first change.
+
+import { lines, type Script, sh } from '../../script/sh.ts';
+import type { Undo } from '../rollback/undo.ts';
+import { disableScript, prelude, stabilityCheck, startScript } from './service-apply.ts';
+import { unmask } from './unit.ts';
+import { selectUserManager } from './user-manager.ts';
+
+/** Defines `before`, which prints a saved property, and `was_down`. A user without a systemd instance has no properties. */
+const defineSavedState = sh`before() { sed -n "s/^$1=//p" "$saved/state"; }
+was_down() { case $(before ActiveState) in inactive | failed | '') ;; *) return 1 ;; esac; }`;
+
+/**
+ * The host compares the states itself, because the unit may also have restarted on its own with the changed files.
+ * @param reloadCommand - set if the service has `reloadOn`
+ */
+export function undoService(unit: string, user: string | undefined, reloadCommand: Script | undefined): Undo {
+  const manager = user === undefined ? sh`` : selectUserManager(user);
+  const setUp = lines(manager, prelude(unit), defineSavedState);
+  return {
+    snapshot: lines(manager, sh`systemctl show -p ActiveState,UnitFileState,InvocationID -- ${unit} 2>/dev/null || :`),
+    revert: lines(setUp, revertScript(unit)),
+    load: lines(setUp, loadScript(unit, reloadCommand)),
+  };
+}
+
+/** This precedes the removal of a new unit file, without which systemd can no longer disable the unit. */
+const revertScript = (unit: string): Script => sh`
+if was_down && [ "$(property ActiveState)" != inactive ]; then
+  systemctl stop -- ${unit} || fail ${`${unit} could not be stopped`}
+  systemctl reset-failed -- ${unit}
+fi
+[ "$(property UnitFileState)" != "$(before UnitFileState)" ] || exit 0
+case $(property UnitFileState) in
+  enabled) { ${disableScript(unit)}; } || fail ${`${unit} could not be disabled`} ;;
+  masked) { ${unmask(unit)}; } || fail ${`${unit} could not be unmasked`} ;;
+esac`;
+
+/** A unit that is still running is left alone, unless it may have loaded a file that has now been restored. */
+const loadScript = (unit: string, reloadCommand: Script | undefined): Script => sh`
+systemctl daemon-reload || fail 'daemon-reload failed'
+if [ "$(property UnitFileState)" != "$(before UnitFileState)" ]; then
+  case $(before UnitFileState) in
+    enabled) systemctl enable -- ${unit} || fail ${`${unit} could not be enabled`} ;;
+    masked) systemctl mask -- ${unit} || fail ${`${unit} could not be masked`} ;;
+  esac
+fi
+! was_down || exit 0
+
+if [ "$(property ActiveState)" = active ]; then
+  [ -e "$group/restored" ] || exit 0
+  if [ "$(property InvocationID)" = "$(before InvocationID)" ]; then
+    [ -e "$saved/applied" ] || exit 0
+    ${reloadCommand ?? sh`:`} || fail ${`${unit} failed to reload`}
+    exit 0
+  fi
+fi
+${startScript(unit, 'restart')}
+[ "$(before ActiveState)" = active ] || exit 0
+${stabilityCheck(unit, false)}`;

@@ -8,7 +8,7 @@ import { openNetwork } from '../commands/lock/http.ts';
 import { proposeReleases } from './catalogue/propose.ts';
 import type { Mirror } from './catalogue/releases.ts';
 
-// Prints the patch releases that are newer than the catalogue's defaults, with their checksums. See CONTRIBUTING.md.
+// Prints the patch releases that are newer than the catalogue's defaults, with their checksums. See docs/maintaining.md.
 
 const usage = 'usage: scripts/catalogue.ts SOURCE, which is `upstream` or a vars file that sets `mirror`';
 

@@ -3,7 +3,7 @@ import { nameLists, newestMinor } from '../kube/kubeadm/upstream-names.ts';
 import { readPrograms, readSource } from './name-tables/release.ts';
 import { formatNameLists, withChanges } from './name-tables/update.ts';
 
-// Adds the next minor version of Kubernetes to the tables of flags, gates, plugins and fields. See CONTRIBUTING.md.
+// Adds the next minor version of Kubernetes to the tables of flags, gates, plugins and fields. See docs/maintaining.md.
 
 const [programs, source, ...extra] = process.argv.slice(2);
 const minor = newestMinor + 1;

@@ -187,7 +187,7 @@ export function portableCheck(machine: Machine): readonly Phase[] {
     ...(isLinux(machine) ? [] : ['the unit tests, which need Linux']),
     'the sandbox, server and lab tests, the coverage and the checks of shell scripts. This machine lacks:',
     ...listMissing(machine).map((line) => `  - ${line}`),
-    'To run them, use `npm test` on Linux (amd64) with Docker, or as root with Podman. See CONTRIBUTING.md.',
+    'To run them, use `npm test` on Linux (amd64) with Docker, or as root with Podman. See test/README.md.',
   ];
   const leftOut: Stage = { title: 'left out', run: async () => ({ passed: 0, failed: 0, failures: [], skipped }) };
   return [staticChecks, ...(isLinux(machine) ? [[unit]] : []), [leftOut]];

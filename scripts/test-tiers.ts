@@ -1,4 +1,4 @@
-/** What a test file needs, from least to most. CONTRIBUTING.md describes each tier. */
+/** What a test file needs, from least to most. test/README.md describes each tier. */
 export const tiers = ['unit', 'sandbox', 'servers', 'lab'] as const;
 export type Tier = (typeof tiers)[number];
 

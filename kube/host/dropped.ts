@@ -1,19 +1,19 @@
-// What the roles share that undo a setting after it has left the vars.
+// What the roles share that undo a setting after it was removed from the vars.
 
 import { z } from 'zod';
 
 export const undoDroppedShape = {
-  /** Undoes the settings that have left the vars. `site` sets it. Set it for only one use of the role on a host. */
+  /** Undoes the settings that were removed from the vars. `site` sets it. Set it for only one use of the role on a host. */
   undoDropped: z
     .enum(['recorded', 'all'])
     .optional()
     .describe(
-      "undo the settings that have left the vars: those in the host's record, or all that are provably konverge's",
+      "undo the settings that were removed from the vars: those in the host's record, or all that are provably konverge's",
     ),
 };
 
 export type UndoDropped = z.output<typeof undoDroppedShape.undoDropped>;
 
-/** The id of the note for a setting that left the vars before konverge recorded it. */
+/** The id of the note for a setting that was removed from the vars before konverge recorded it. */
 export const unrecordedNoteId = 'dropped-setting';
 export const unrecordedFix = 'to let site remove it, set kubeadm.repairDrift: true';

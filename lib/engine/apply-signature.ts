@@ -7,7 +7,7 @@ import type { AnyResource, PriorChanges } from '../resources/contract.ts';
 
 function legacySignatureError({ kind, id }: AnyResource): KonvergeError {
   return new KonvergeError('BadInput', 'apply(host, changes, state) has become apply(host, state, prior)', {
-    fix: 'write apply(host, state), and call diff(state, prior) in it if it needs the changes; see node_modules/konverge/UPGRADING.md',
+    fix: 'write apply(host, state), and call diff(state, prior) in it if it needs the changes; see node_modules/konverge/docs/earlier-upgrades.md',
     place: { resource: `${kind} ${id}` },
   });
 }

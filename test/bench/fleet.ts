@@ -1,5 +1,5 @@
 // Benchmarks a run without changes. The lab must be up and converged; --bare wipes its hosts before each run. See
-// CONTRIBUTING.md.
+// test/README.md.
 import { execFileSync } from 'node:child_process';
 import { parseArgs } from 'node:util';
 import { lab } from '../e2e/site.ts';

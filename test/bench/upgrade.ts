@@ -1,6 +1,6 @@
 // Benchmarks the commands that restart the control plane, on the lab's five hosts and in pairs with --against. It wipes the
 // hosts before each run. With --against, it also compares `status` and a `site` without changes. See
-// CONTRIBUTING.md.
+// test/README.md.
 
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,4 @@
-// Benchmarks a cluster of one control-plane node and many workers in the lab. See CONTRIBUTING.md.
+// Benchmarks a cluster of one control-plane node and many workers in the lab. See test/README.md.
 import { statfsSync } from 'node:fs';
 import { freemem, loadavg } from 'node:os';
 import { join } from 'node:path';

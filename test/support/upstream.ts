@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe } from 'vitest';
 
-// Other projects' files are not kept in this repository. CONTRIBUTING.md describes the folder that tests read them from.
+// Other projects' files are not kept in this repository. test/README.md describes the folder that tests read them from.
 const folder = process.env['KONVERGE_UPSTREAM'] ?? '';
 
 /** A suite that is skipped unless KONVERGE_UPSTREAM is set. The summary of the run lists its tests, with this reason. */
@@ -16,7 +16,7 @@ export function upstreamPath(path: string): string {
   const file = resolve(folder, path);
   if (!existsSync(file))
     throw new Error(
-      `${file} does not exist: add it (see CONTRIBUTING.md), or unset KONVERGE_UPSTREAM to skip this test`,
+      `${file} does not exist: add it (see test/README.md), or unset KONVERGE_UPSTREAM to skip this test`,
     );
   return file;
 }

@@ -38,7 +38,7 @@ export interface PresetInput<V = AddonVars> {
 }
 
 interface Checked {
-  /** Omit it unless it is established (see CONTRIBUTING.md). The lock file then pins the source. */
+  /** Omit it unless it is established (see docs/maintaining.md). The lock file then pins the source. */
   readonly sha256?: string | undefined;
 }
 
@@ -49,7 +49,7 @@ export type PresetSource =
 /** Fields of a KubeletConfiguration or a KubeProxyConfiguration. */
 export type ConfigFields = AddonVars['kubeadm']['kubelet'];
 
-/** Describes how to install another project's chart or manifest. See "A preset" in CONTRIBUTING.md. */
+/** Describes how to install another project's chart or manifest. See "A preset" in docs/maintaining.md. */
 export interface Preset<V = AddonVars> {
   readonly name: string;
   /** The namespace of a chart. A manifest names its own. */

@@ -1,5 +1,5 @@
 // Runs each program of project/programs under earlier releases and under the checkout, from the same state, and compares
-// the exit codes and the changes. See "Compatibility" in CONTRIBUTING.md.
+// the exit codes and the changes. See "Compatibility" in test/README.md.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ interface Difference {
   readonly reason: string;
 }
 
-/** UPGRADING.md lists each of these. */
+/** The upgrade notes list each of these. */
 const intendedDifferences: readonly Difference[] = [
   {
     program: 'ini: a value that continues after a backslash',

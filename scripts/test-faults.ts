@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { z } from 'zod';
+import { konvergeVersion } from '../lib/core/package-version.ts';
 import { hostNames, spareNames } from '../test/lab/layout.ts';
 import { commitOfCode } from './evidence/commit.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
@@ -58,6 +59,7 @@ function runAndRecord(test: DeclaredTest): boolean {
       realPrograms: usesRealPrograms(test),
       result: ok ? 'passed' : 'failed',
       commit,
+      version: konvergeVersion,
       finished: new Date().toISOString(),
       seconds: secondsSince(startedAt),
       skippedCases: skipped.length,

@@ -10,11 +10,11 @@ function rowsOf(test: DeclaredTest, results: readonly Result[]): readonly (reado
   const start = [`\`${nameOf(test.path)}\``, Object.keys(test.proves).join('; ')];
   const own = results.filter((result) => isResultOf(result, test));
   if (own.length === 0) return [[...start, '', 'no recorded result']];
-  return own.map((result) => [...start, result.commit, describeResult(result)]);
+  return own.map((result) => [...start, result.version ?? 'before 0.20.0', describeResult(result)]);
 }
 
 /** Rewrites the table of scenarios in docs/evidence.md. */
 export function evidencePage(page: string, tests: readonly DeclaredTest[], results: readonly Result[]): string {
   const rows = tests.filter(({ path }) => isScenario(path)).flatMap((test) => rowsOf(test, results));
-  return replaceSection(page, 'scenarios', markdownTable([['Scenario', 'Cluster', 'Commit', 'Result'], ...rows]));
+  return replaceSection(page, 'scenarios', markdownTable([['Scenario', 'Cluster', 'Version', 'Result'], ...rows]));
 }

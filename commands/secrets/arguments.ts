@@ -42,13 +42,13 @@ export const secretsFlags = {
     type: 'string',
     placeholder: 'FILE',
     example: '--in group_vars/all.yaml',
-    about: 'vars file to write the encrypted value to',
+    about: 'vars file of the value',
   },
   key: {
     type: 'string',
     placeholder: 'PATH',
     example: '--key token',
-    about: `var to set: keepalived.authPass, 'users.0."a.b"'`,
+    about: `path of the var: keepalived.authPass, 'users.0."a.b"'`,
   },
 } as const satisfies FlagSpecs;
 
@@ -81,6 +81,13 @@ function parseStrictly(args: readonly string[], fix: string) {
 }
 
 const flagName = (arg: string): string => arg.replace(/^--/, '').replace(/=.*$/s, '');
+
+/** Splits the value of `--key`. @throws BadInput */
+export function parseKey(key: string): readonly string[] {
+  const path = (key.match(/"[^"]*"|[^."]+/g) ?? []).map((part) => part.replaceAll('"', ''));
+  if (path.length > 0) return path;
+  throw badInput(`--key '${key}' is not a valid var path`, { fix: 'use, for example, --key keepalived.authPass' });
+}
 
 /** Reads a file that was named on the command line. @throws BadInput with `fix` */
 export function readFileArgument(file: string, fix: string): Buffer {

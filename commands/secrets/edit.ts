@@ -7,18 +7,22 @@ import { composedSecret, reveal, type Secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
 import { createDecryptor } from '../../lib/secrets/decryptor.ts';
 import { hasSharedMemory, withPrivateDirectory } from '../../lib/secrets/private-directory.ts';
-import { findRecipients } from '../../lib/secrets/recipients.ts';
 import { parseVarsText } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
+import { checkNewReaders, findReaders, refuseLinkToOtherReaders } from './readers.ts';
 
 /** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {
   const example = `${context.program} edit group_vars/all.yaml.age`;
   const { path: file, recipients: requested } = parseSubcommand(args, ['recipient'], example);
   if (file === undefined) throw badInput('missing file name', { fix: `run, for example, ${example}` });
-  const recipients = await findRecipients(requested, context.root);
+
+  const readers = await findReaders(requested, context, file);
+  refuseLinkToOtherReaders(file, readers, context);
   const before = await decryptFile(file, context);
+  const added = await checkNewReaders(readFileSync(file), file, readers, context.env);
+
   const after = await withPrivateDirectory((folder, signal) => {
     const draft = join(folder, basename(file).replace(/\.age$/, ''));
     if (!hasSharedMemory())
@@ -27,8 +31,10 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
     return editUntilValid(draft, before, context, signal);
   });
   if (after === undefined) return `${file}: nothing was changed\n`;
-  await writeFileAtomically(file, await encrypt(after, recipients));
-  return `${file}: saved and encrypted for ${formatCount(recipients.length, 'key')}\n`;
+
+  await writeFileAtomically(file, await encrypt(after, readers.keys));
+  if (added !== undefined) context.log(`${file}: ${added}`);
+  return `${file}: saved and encrypted for ${formatCount(readers.keys.length, 'key')}${readers.suffix}\n`;
 }
 
 async function decryptFile(file: string, { env, program }: SecretsContext): Promise<Secret<string>> {

@@ -1,25 +1,38 @@
 import { existsSync } from 'node:fs';
+import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
 import { putAgeValue } from '../../lib/secrets/put-value.ts';
-import { findRecipients } from '../../lib/secrets/recipients.ts';
 import { indentLines, parseVarsText } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
-import { type Arguments, decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
+import {
+  type Arguments,
+  decodeVarsFile,
+  parseKey,
+  parseSubcommand,
+  readFileArgument,
+  type SecretsContext,
+} from './arguments.ts';
+import { findReaders, refuseLinkToOtherReaders } from './readers.ts';
 
 /** Encrypts a value (printed, or written to a vars file) or a whole file. Returns the text for stdout. */
 export async function encryptCommand(args: readonly string[], context: SecretsContext): Promise<string> {
   const example = `${context.program} encrypt --in group_vars/control-plane.yaml --key keepalived.authPass`;
   const options = parseSubcommand(args, ['recipient', 'in', 'key'], example);
   validateArguments(options, example);
-  const recipients = await findRecipients(options.recipients, context.root);
-  if (options.path !== undefined) return encryptFile(options.path, recipients, context);
+
+  const target = options.path === undefined ? options.in : `${options.path}.age`;
+  const readers = await findReaders(options.recipients, context, target);
+  if (target !== undefined) refuseLinkToOtherReaders(target, readers, context);
+  if (readers.suffix !== '') context.log(`Encrypting for ${formatCount(readers.keys.length, 'key')}${readers.suffix}.`);
+
+  if (options.path !== undefined) return encryptFile(options.path, readers.keys, context);
   if (options.in === undefined || options.key === undefined) {
-    const armored = await encrypt(await readValue(context), recipients);
+    const armored = await encrypt(await readValue(context), readers.keys);
     return `!age |\n${indentLines(armored, 2)}\n`;
   }
-  return encryptInto(options.in, options.key, recipients, context);
+  return encryptInto(options.in, options.key, readers.keys, context);
 }
 
 function validateArguments(options: Arguments, example: string): void {
@@ -42,9 +55,7 @@ async function encryptInto(
   if (isAgeFile(bytes)) {
     throw badInput(`${file} is an encrypted file`, { fix: `run ${context.program} edit ${file}` });
   }
-  const path = (key.match(/"[^"]*"|[^."]+/g) ?? []).map((part) => part.replaceAll('"', ''));
-  if (path.length === 0)
-    throw badInput(`--key '${key}' is not a valid var path`, { fix: 'use, for example, --key keepalived.authPass' });
+  const path = parseKey(key);
   const text = decodeVarsFile(bytes, file);
   // A dry run, so that an unwritable path is reported before the user types the secret.
   putAgeValue(text, file, path, 'armored\n');

@@ -14,10 +14,13 @@ export const formatOverview = (program: string): string =>
                            prompt for a value and write it to a vars file
   encrypt FILE             encrypt a whole vars file to FILE.age
   edit FILE                edit an encrypted file in $EDITOR
-  rekey [FOLDER]           re-encrypt everything for the current recipients`,
+  rekey [FOLDER]           re-encrypt everything for the current recipients
+  show --in FILE --key PATH
+                           print one encrypted value`,
     options: {},
-    notes: `Recipients (public keys, age1…) are listed one per line in .age-recipients, next
-to package.json. The identity is read from KONVERGE_AGE_IDENTITY (the key),
+    notes: `Recipients (public keys, age1…) are listed one per line in .age-recipients. The
+nearest one above a file applies, up to the directory of package.json.
+The identity is read from KONVERGE_AGE_IDENTITY (the key),
 KONVERGE_AGE_IDENTITY_FILE or ~/.config/konverge/age.txt, in that order.
 Run COMMAND --help for details.`,
     exitCodes: '  0 success   3 invalid input   130 interrupted',
@@ -60,9 +63,17 @@ private directory, which is deleted afterwards, also on failure. It is in memory
     formatHelp({
       usage: `${program} rekey [FOLDER] [-r age1…]`,
       description: `Re-encrypt every !age value and encrypted file under FOLDER (default: group_vars
-and host_vars next to package.json) for the current recipients. Nothing is
-written unless everything can be decrypted.`,
+and host_vars next to package.json) for the keys in its nearest .age-recipients,
+and report the added keys. Nothing is written unless everything can be decrypted
+by a key of yours that is listed there. With -r, your key need not be listed.`,
       options: recipientOptions,
       notes: `Examples\n  ${program} rekey\n  ${program} rekey -r age1…,age1…`,
+    }),
+  show: (program) =>
+    formatHelp({
+      usage: `${program} show --in FILE --key PATH`,
+      description: 'Print one !age value, or one value of an encrypted file, in plain text.',
+      options: { Options: { in: secretsFlags.in, key: secretsFlags.key } },
+      notes: `Example\n  ${program} show --in group_vars/all.yaml --key token`,
     }),
 };

@@ -1,39 +1,53 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join, relative } from 'node:path';
+import { join } from 'node:path';
 import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
+import { groupBy } from '../../lib/core/objects.ts';
 import { composedSecret, reveal, type Secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
-import { createDecryptor, type Decryptor, type DecryptResult } from '../../lib/secrets/decryptor.ts';
-import { findRecipients } from '../../lib/secrets/recipients.ts';
+import { createDecryptor, type DecryptResult } from '../../lib/secrets/decryptor.ts';
 import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
+import { checkNewReaders, displayPath, findReaders, type Readers } from './readers.ts';
 
 interface RekeyedFile {
   readonly file: string;
   readonly content: string;
   /** The number of encrypted values. An encrypted file counts as one. */
   readonly values: number;
+  readonly readers: Readers;
+  /** The distinct results of `checkNewReaders`. */
+  readonly added: readonly string[];
 }
 
-/** Re-encrypts all values and files in a directory for the current recipients. Writes nothing if any decryption fails. */
+/** Re-encrypts all values and files in a directory, each for its recipients. Writes nothing if one of them fails. */
 export async function rekey(args: readonly string[], context: SecretsContext): Promise<string> {
   const example = `${context.program} rekey`;
   const { path, recipients: requested } = parseSubcommand(args, ['recipient'], example);
-  const recipients = await findRecipients(requested, context.root);
   const folders = path === undefined ? findVarsFolders(context.root) : [path];
-  const decrypt = createDecryptor(context.env);
+
   const updates: RekeyedFile[] = [];
   for (const file of folders.flatMap(listVarsFiles)) {
-    const rekeyed = await rekeyFile(file, { recipients, decrypt });
+    const rekeyed = await rekeyFile(file, requested, context);
     if (rekeyed !== undefined) updates.push(rekeyed);
   }
-  for (const { file, content } of updates) await writeFileAtomically(file, content);
   if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
-  const lines = updates.map(({ file, values }) => `${displayPath(file)}: ${formatCount(values, 'value')}`);
+
+  for (const { file, content } of updates) await writeFileAtomically(file, content);
+
+  const additions = updates.flatMap(({ file, added }) => added.map((text) => ({ name: displayPath(file), text })));
+  for (const [text, group] of groupBy(additions, (addition) => addition.text))
+    context.log(`${group.map(({ name }) => name).join(', ')}: ${text}`);
   context.log('Removed recipients can still decrypt older versions in the history, so rotate those secrets too.');
-  return [...lines, `re-encrypted for ${formatCount(recipients.length, 'key')}`, ''].join('\n');
+  return [...groupBy(updates, ({ readers }) => readers.list).values()].map(formatUpdates).join('');
+}
+
+/** Formats files that have the same readers. */
+function formatUpdates(updates: readonly [RekeyedFile, ...RekeyedFile[]]): string {
+  const { keys, suffix } = updates[0].readers;
+  const lines = updates.map(({ file, values }) => `${displayPath(file)}: ${formatCount(values, 'value')}`);
+  return [...lines, `re-encrypted for ${formatCount(keys.length, 'key')}${suffix}`, ''].join('\n');
 }
 
 /** Returns the existing folders, or else group_vars for the error. */
@@ -43,36 +57,39 @@ function findVarsFolders(root: string): readonly string[] {
   return existing.length > 0 ? existing : folders.slice(0, 1);
 }
 
-const displayPath = (path: string): string => relative(process.cwd(), path) || path;
-
-async function rekeyFile(file: string, options: RekeyOptions): Promise<RekeyedFile | undefined> {
+async function rekeyFile(
+  file: string,
+  requested: readonly string[],
+  context: SecretsContext,
+): Promise<RekeyedFile | undefined> {
   const bytes = readFileSync(file);
-  if (!isAgeFile(bytes)) {
-    // The zero bytes are those of UTF-16.
-    if (!bytes.toString('latin1').replaceAll('\0', '').includes('!age')) return undefined;
-    const location = displayPath(file);
-    const { text, values } = await rekeyValues(decodeVarsFile(bytes, location), location, options);
-    return values === 0 ? undefined : { file, content: text, values };
-  }
-  const plain = requirePlainText(await options.decrypt(bytes, 'file'), displayPath(file));
-  const { text } = await rekeyValues(reveal(plain), displayPath(file), options);
-  return { file, content: await encrypt(composedSecret(text), options.recipients), values: 1 };
-}
+  const location = displayPath(file);
+  const isWhole = isAgeFile(bytes);
+  // The zero bytes are those of UTF-16.
+  if (!isWhole && !bytes.toString('latin1').replaceAll('\0', '').includes('!age')) return undefined;
 
-interface RekeyOptions {
-  readonly recipients: readonly string[];
-  readonly decrypt: Decryptor;
-}
+  const readers = await findReaders(requested, context, file);
+  const decrypt = createDecryptor(context.env);
+  const added = new Set<string>();
+  const open = async (ciphertext: Buffer, kind: 'value' | 'file', at: string): Promise<Secret<string>> => {
+    const plain = requirePlainText(await decrypt(ciphertext, kind), at);
+    const addition = await checkNewReaders(ciphertext, at, readers, context.env);
+    if (addition !== undefined) added.add(addition);
+    return plain;
+  };
 
-/** Re-encrypts every `!age` value in the text. Returns the new text and the number of values. */
-async function rekeyValues(text: string, location: string, { recipients, decrypt }: RekeyOptions) {
-  const values = findAgeValues(text, location);
+  const before = isWhole ? reveal(await open(bytes, 'file', location)) : decodeVarsFile(bytes, location);
+  const values = findAgeValues(before, location);
   const armored: string[] = [];
   for (const value of values) {
-    const plain = requirePlainText(await decrypt(Buffer.from(value.armored), 'value'), `${location}:${value.line}`);
-    armored.push(await encrypt(plain, recipients));
+    const plain = await open(Buffer.from(value.armored), 'value', `${location}:${value.line}`);
+    armored.push(await encrypt(plain, readers.keys));
   }
-  return { text: replaceAgeValues(text, values, armored), values: values.length };
+  const after = replaceAgeValues(before, values, armored);
+
+  const result = { file, readers, added: [...added] };
+  if (isWhole) return { ...result, content: await encrypt(composedSecret(after), readers.keys), values: 1 };
+  return values.length === 0 ? undefined : { ...result, content: after, values: values.length };
 }
 
 function requirePlainText(result: DecryptResult, location: string): Secret<string> {

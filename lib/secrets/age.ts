@@ -31,11 +31,23 @@ async function createDecrypter(identities: readonly Secret<string>[]): Promise<D
   return decrypter;
 }
 
+async function removeArmor(bytes: Buffer): Promise<Uint8Array> {
+  const isBinary = bytes.toString('latin1', 0, magic.length) === magic;
+  return isBinary ? bytes : (await loadAge()).armor.decode(bytes.toString('utf8'));
+}
+
+/** Counts the keys that a valid age file is encrypted for. Its header has a stanza for each, which does not name it. */
+export async function countRecipients(bytes: Buffer): Promise<number> {
+  const [header = ''] = Buffer.from(await removeArmor(bytes))
+    .toString('latin1')
+    .split('\n---', 1);
+  // rage adds a stanza that belongs to no key.
+  return header.split('\n').filter((line) => /^-> (?!\S*-grease\b)/.test(line)).length;
+}
+
 /** Decrypts an age file. @throws Error if no identity matches, an identity is invalid or the file is damaged */
 export async function decrypt(bytes: Buffer, identities: readonly Secret<string>[]): Promise<Buffer> {
-  const { armor } = await loadAge();
-  const isBinary = bytes.toString('latin1', 0, magic.length) === magic;
-  const file = isBinary ? bytes : armor.decode(bytes.toString('utf8'));
+  const file = await removeArmor(bytes);
   return Buffer.from(await (await createDecrypter(identities)).decrypt(file));
 }
 

@@ -1,19 +1,39 @@
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, lstatSync, realpathSync } from 'node:fs';
+import { basename, dirname, join, relative, resolve, sep } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { requireText } from '../core/text.ts';
 import { isValidRecipient } from './age.ts';
 
-/** The recipients file next to package.json: one public key per line, and `#` comments. */
+/** One public key per line, and `#` comments. It applies to its directory and to those below. */
 export const recipientsFile = '.age-recipients';
 
+/** Follows symbolic links. The file itself may be missing. */
+export function resolveLinks(path: string): string {
+  if (existsSync(path)) return realpathSync(path);
+  return join(resolveLinks(dirname(resolve(path))), basename(path));
+}
+
+/** Returns the nearest recipients file at or above `folder` within `root`, or else that of `root`, which may be missing. */
+export function findRecipientsFile(folder: string, root: string): string {
+  const below = relative(root, folder);
+  if (below === '' || below.split(sep)[0] === '..') return join(root, recipientsFile);
+
+  const file = join(folder, recipientsFile);
+  // A broken link counts, because the next file above may have more readers.
+  const isPresent = existsSync(folder) && lstatSync(file, { throwIfNoEntry: false }) !== undefined;
+  return isPresent ? file : findRecipientsFile(dirname(folder), root);
+}
+
+/** A file has the same recipients under all its names: those of its real location. */
+export const recipientsFileOf = (file: string, root: string): string =>
+  findRecipientsFile(dirname(resolveLinks(file)), resolveLinks(root));
+
 /**
- * Returns the recipients from the command line, or else from `.age-recipients` in `root`.
+ * Returns the recipients from the command line, or else from the recipients file.
  * @throws BadInput if there are none, or one is invalid
  */
-export async function findRecipients(requested: readonly string[], root: string): Promise<readonly string[]> {
-  const file = join(root, recipientsFile);
+export async function findRecipients(requested: readonly string[], file: string): Promise<readonly string[]> {
   const fromFlags = requested.map((recipient) => ({ recipient, source: '--recipient' }));
   const entries = fromFlags.length > 0 ? fromFlags : readRecipientsFile(file);
   if (entries.length === 0) {
@@ -27,7 +47,7 @@ export async function findRecipients(requested: readonly string[], root: string)
   return entries.map(({ recipient }) => recipient);
 }
 
-function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
+export function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
   if (!existsSync(file)) return [];
   return requireText(file, readTextFile(file))
     .split('\n')

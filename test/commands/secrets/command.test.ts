@@ -7,10 +7,11 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import type { SecretsContext } from '../../../commands/secrets/arguments.ts';
 import { runSecrets } from '../../../commands/secrets/run.ts';
@@ -38,7 +39,10 @@ function createProject({ files = {}, env = {}, input = '', replies }: ProjectOpt
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   mkdirSync(join(root, 'group_vars'));
   const all = { '.age-recipients': `# us\n${mine.recipient} # me\n`, ...files };
-  for (const [name, text] of Object.entries(all)) writeFileSync(join(root, name), text);
+  for (const [name, text] of Object.entries(all)) {
+    mkdirSync(dirname(join(root, name)), { recursive: true });
+    writeFileSync(join(root, name), text);
+  }
   const messages: string[] = [];
   const answers = [...(replies ?? [])];
   const context: SecretsContext = {
@@ -293,18 +297,119 @@ describe('rekey', () => {
   });
 });
 
+describe('readers', () => {
+  const production = 'production/group_vars/all.yaml';
+  const both = { KONVERGE_AGE_IDENTITY: `${mine.key}\n${other.key}` };
+  const ownList = { 'production/.age-recipients': other.recipient };
+  const readersOf = async (text) => {
+    const armored = isAgeFile(Buffer.from(text)) ? text : findAgeValues(text, 'f')[0].armored;
+    const results = await Promise.allSettled([mine, other].map((identity) => decryptText(armored, identity)));
+    return ['mine', 'other'].filter((_, i) => results[i].status === 'fulfilled');
+  };
+
+  test('every command encrypts for the nearest list', async () => {
+    const files = { ...ownList, [production]: '', 'production/web.yaml': 'a: 1\n', 'group_vars/all.yaml': '' };
+    const { at, run, read } = createProject({ files, input: 'open-sesame', env: { ...both, EDITOR: 'sed -i s/1/2/' } });
+    const listReaders = () =>
+      Promise.all(['group_vars/all.yaml', production, 'production/web.yaml.age'].map((file) => readersOf(read(file))));
+    for (const file of [production, 'group_vars/all.yaml']) await run('encrypt', '--in', at(file), '--key', 'token');
+    await run('encrypt', at('production/web.yaml'));
+    expect(await listReaders()).toEqual([['mine'], ['other'], ['other']]);
+    expect(await run('edit', at('production/web.yaml.age'))).toMatch(/1 key in .*production\/\.age-recipients/);
+    await run('rekey', at('.'));
+    expect(await listReaders()).toEqual([['mine'], ['other'], ['other']]);
+  });
+
+  test('an empty or broken list does not yield to the one above', async () => {
+    const { at, run } = createProject({ files: { [production]: '', 'production/.age-recipients': '' }, input: 'x' });
+    const refusal = () => captureBadInput(run('encrypt', '--in', at(production), '--key', 'a'));
+    expect(await refusal()).toContain('no recipients are configured');
+    rmSync(at('production/.age-recipients'));
+    symlinkSync('missing', at('production/.age-recipients'));
+    expect(await refusal()).toContain('no recipients are configured');
+  });
+
+  test('a shared file stays shared, and takes no secret through a link with other readers', async () => {
+    const { at, run, read } = createProject({ files: { ...ownList, 'team.yaml': '' }, input: 'open-sesame' });
+    for (const link of ['production/team.yaml', 'group_vars/all.yaml']) symlinkSync('../team.yaml', at(link));
+    symlinkSync('../group_vars', at('production/group_vars'));
+    for (const link of ['production/team.yaml', production])
+      expect(await captureBadInput(run('encrypt', '--in', at(link), '--key', 'a'))).toMatch(
+        /leads to .*team\.yaml, whose readers/,
+      );
+    await run('encrypt', '--in', at('group_vars/all.yaml'), '--key', 'a');
+    expect(await readersOf(read('team.yaml'))).toEqual(['mine']);
+  });
+
+  test('rekey and edit refuse what was encrypted for a key outside the list, unless -r is given', async () => {
+    const files = { [production]: `a: ${ageBlock(await other.encrypt('x'))}`, 'web.age': await other.encrypt('a: 1') };
+    const { at, run, read } = createProject({ files, env: { ...both, EDITOR: 'false' } });
+    for (const args of [
+      ['rekey', at('production')],
+      ['edit', at('web.age')],
+    ])
+      expect(await captureBadInput(run(...args))).toContain(`your key ${other.recipient}, which is not in`);
+    expect(read(production)).toBe(files[production]);
+    await run('rekey', at('production'), '-r', mine.recipient);
+    expect(await readersOf(read(production))).toEqual(['mine']);
+  });
+
+  test('rekey says only what the ciphertext tells about added keys', async () => {
+    const third = await createTestIdentity();
+    const { run, messages } = createProject({
+      files: { 'group_vars/all.yaml': `a: ${ageBlock(await mine.encrypt('x'))}` },
+    });
+    const report = async (...others) => {
+      await run('rekey', '-r', [mine, ...others].map(({ recipient }) => recipient).join());
+      return messages
+        .splice(0)
+        .slice(0, -1)
+        .join()
+        .replace(/^.*all\.yaml: /, '');
+    };
+    const former = 'was encrypted for you and 1 other key, which age does not name; added';
+    expect(await report(other)).toBe(`only you could decrypt it; added:\n  ${other.recipient}`);
+    expect(await report(third)).toBe(`${former} possibly any of these:\n  ${third.recipient}`);
+    expect(await report(other, third)).toBe(
+      `${former} at least 1 of these:\n  ${other.recipient}\n  ${third.recipient}`,
+    );
+    expect(await report()).toBe('');
+  });
+});
+
+test('show prints one encrypted value, and explains any other key', async () => {
+  const { at, run } = createProject({
+    files: {
+      'a.yaml': `plain: 1\nusers:\n  - a.b: ${ageBlock(await mine.encrypt('open-sesame'), 6)}theirs: ${ageBlock(await other.encrypt('x'))}`,
+      'b.yaml.age': await mine.encrypt('pin: 0120\nkey: "two\\nlines"\n'),
+    },
+  });
+  const show = (file, key) => run('show', '--in', at(file), '--key', key);
+  expect(await show('a.yaml', 'users.0."a.b"')).toBe('open-sesame\n');
+  expect(await show('b.yaml.age', 'pin')).toBe('0120\n');
+  expect(await show('b.yaml.age', 'key')).toBe('two\nlines');
+  expect(await captureBadInput(show('a.yaml', 'theirs'))).toContain('is not encrypted for your age identity');
+  expect(await captureBadInput(show('a.yaml', 'plain'))).toContain('plain is not a single encrypted value');
+  expect(await captureBadInput(show('a.yaml', 'nope'))).toContain('nope is not set');
+  expect(await captureBadInput(run('show', 'a.yaml'))).toContain('show takes --in FILE and --key PATH');
+});
+
 describe('help', () => {
   const run = (...args: string[]) => createProject().run(...args);
 
-  test.each([['--help'], ['keygen', '-h'], ['encrypt', '--help'], ['edit', '--help'], ['rekey', '--help']])(
-    '%s %s fits one screen and starts with the usage',
-    async (...args) => {
-      const lines = (await run(...args)).split('\n');
-      expect(lines.length).toBeLessThanOrEqual(50);
-      expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(100);
-      expect(lines[0]).toMatch(/^Usage: secrets /);
-    },
-  );
+  test.each([
+    ['--help'],
+    ['keygen', '-h'],
+    ['encrypt', '--help'],
+    ['edit', '--help'],
+    ['rekey', '--help'],
+    ['show', '-h'],
+  ])('%s %s fits one screen and starts with the usage', async (...args) => {
+    const lines = (await run(...args)).split('\n');
+    expect(lines.length).toBeLessThanOrEqual(50);
+    expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(100);
+    expect(lines[0]).toMatch(/^Usage: secrets /);
+  });
 
   test('a missing or unknown subcommand is rejected with a hint', async () => {
     expect(await captureBadInput(run())).toContain('secrets --help');

@@ -76,6 +76,7 @@ export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
 export { builtInVars, listRedefinedVars, newerVar } from './inventory/redefined-vars.ts';
 export { keysAt } from './inventory/schema-paths.ts';
+export { unlessUndecrypted } from './inventory/unknown-vars.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
 export { toRoleContext } from './play/role-context.ts';

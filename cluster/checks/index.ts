@@ -1,5 +1,12 @@
 import type { Problem } from '../../lib/index.ts';
-import { builtInVars, getAtPath, listRedefinedVars, memoize, withBothFixNames } from '../../lib/internal.ts';
+import {
+  builtInVars,
+  getAtPath,
+  listRedefinedVars,
+  memoize,
+  unlessUndecrypted,
+  withBothFixNames,
+} from '../../lib/internal.ts';
 import { type ClusterCheck, type Feature, onEachHost } from '../core/feature.ts';
 import { at, note } from '../core/problems.ts';
 import { isClusterHost } from '../core/topology.ts';
@@ -88,8 +95,9 @@ export const checkCluster: ClusterCheck = (all) => {
   // Hosts that share their vars keep sharing them, because some checks run once for each set of vars.
   const getVars = memoize(builtInVars<ClusterVars>);
   const hosts = all.filter(isClusterHost).map((host) => ({ ...host, vars: getVars(host.vars) }));
-  const specific = checks.flatMap((check) => check(hosts));
+  const run = (check: ClusterCheck): readonly Problem[] => unlessUndecrypted(() => check(hosts)) ?? [];
+  const specific = checks.flatMap(run);
   const refused = new Set(specific.filter(({ severity }) => severity === undefined).map(({ path }) => path.join('.')));
-  const general = generalChecks.flatMap((check) => check(hosts)).filter(({ path }) => !refused.has(path.join('.')));
+  const general = generalChecks.flatMap(run).filter(({ path }) => !refused.has(path.join('.')));
   return [...specific, ...general].map(withBothFixNames);
 };

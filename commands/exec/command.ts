@@ -28,7 +28,8 @@ export const execCommand =
   async (args, file) => {
     const flags = parseExecFlags(args);
     if (flags.help) return print(execHelp);
-    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory({ ...flags, conventions }, file, optional));
+    const inventory = await loadCliInventory({ ...flags, conventions, isIdentityOptional: true }, file, optional);
+    const hosts = selectLimitedHosts(flags.limit, inventory);
     return execOnAll(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 

@@ -41,7 +41,8 @@ export const factsCommand =
   async (args, file) => {
     const flags = parseFactsFlags(args);
     if (flags.help) return print(factsHelp);
-    const hosts = selectLimitedHosts(flags.limit, await loadCliInventory({ ...flags, conventions }, file, optional));
+    const inventory = await loadCliInventory({ ...flags, conventions, isIdentityOptional: true }, file, optional);
+    const hosts = selectLimitedHosts(flags.limit, inventory);
     return gatherAndPrint(await collectCredentials(hosts, new Set(hosts.map(({ name }) => name)), flags), flags);
   };
 

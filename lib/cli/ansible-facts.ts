@@ -21,7 +21,7 @@ interface Selected {
 
 export interface Validation<G extends string, V, S extends Selected> {
   readonly inventory: LoadedInventory<G, V>;
-  /** An error if the playbook itself reads a pending var, so that its plays are not known yet. */
+  /** An error if the playbook itself reads a pending or encrypted var, so that its plays are not known yet. */
   readonly selected: S | KonvergeError;
   /** The hosts of which a pending var was read. */
   readonly readHosts: readonly string[];
@@ -33,9 +33,10 @@ export async function validateKnownVars<G extends string, V, S extends Selected>
   inventory: LoadedInventory<G, V>,
   validate: Validate<G, V, S>,
 ): Promise<Validation<G, V, S>> {
-  const selected = await validate(inventory).catch((error: unknown) =>
-    findUnknownState(error) === 'pending' ? asKonvergeError(error) : Promise.reject(error),
-  );
+  const selected = await validate(inventory).catch((error: unknown) => {
+    const state = findUnknownState(error);
+    return state === 'pending' || state === 'encrypted' ? asKonvergeError(error) : Promise.reject(error);
+  });
   return { inventory, selected, readHosts: takePendingReads() };
 }
 

@@ -9,9 +9,10 @@ import { currentRun } from '../core/run.ts';
 import { closest } from '../core/suggest.ts';
 import { warn } from '../core/warning.ts';
 import { validateBatchSteps } from '../engine/batch-step.ts';
-import { type PreparedPlay, preparePlays } from '../engine/prepare.ts';
+import { type HostStep, type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
+import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
@@ -93,7 +94,7 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
   const pins = isListing(flags) ? { pins: withPlaceholders(readCliPins(flags, program)) } : {};
   const validate = async (lookupHosts?: readonly string[]): Promise<ValidatedRun<G, V>> => {
     const inventory = await loadCliInventory<G, V>(
-      { ...flags, offline, lookupHosts, conventions: hooks.conventions, ...pins },
+      { ...flags, offline, isIdentityOptional: offline, lookupHosts, conventions: hooks.conventions, ...pins },
       program,
       book.optional,
     );
@@ -136,17 +137,42 @@ function describeOffline<G extends string, V>(validated: ValidatedRun<G, V>): st
   const { invocation, selected, readHosts } = validated;
   const { book, flags } = invocation;
   const unchecked = describeUnchecked(validated);
+  const undecrypted = describeUndecrypted(selected);
+  if (undecrypted !== undefined) warn(undecrypted, 'needs-identity');
+
   if (flags.list === undefined) {
     if (unchecked !== undefined) warn(unchecked, 'needs-facts');
     if (selected instanceof KonvergeError) return 'The other vars are valid. No host was contacted.';
     return formatValidationSummary(selected.prepared, unchecked === undefined);
   }
-  if (selected instanceof KonvergeError)
-    throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix: 'run --check instead' });
+
+  if (selected instanceof KonvergeError) {
+    const fix = undecrypted === undefined ? 'run --check instead' : 'provide an age identity that decrypts it';
+    throw badInput(`the plays cannot be listed, because ${selected.message}`, { fix });
+  }
   if (readHosts.length > 0)
     printToStderr('note: a step whose condition needs facts or a lookup is listed for every host');
   return formatListing(flags.list, book.name, selected.runnable);
 }
+
+/** Names the code that has needed a value that was not decrypted. Returns undefined if there is none. */
+function describeUndecrypted(
+  selected: { readonly prepared: readonly PreparedPlay[] } | KonvergeError,
+): string | undefined {
+  if (selected instanceof KonvergeError)
+    return findUnknownState(selected) === 'encrypted'
+      ? `the playbook and its roles were not checked, because ${selected.message}`
+      : undefined;
+
+  const roles = new Set(
+    listSteps(selected.prepared).flatMap(({ role, needsIdentity }) => (needsIdentity === true ? role : [])),
+  );
+  if (roles.size === 0) return undefined;
+  return `checked only up to the first use of a value that was not decrypted, and assumed to apply if their condition needs one: ${[...roles].join(', ')}`;
+}
+
+const listSteps = (plays: readonly PreparedPlay[]): readonly HostStep[] =>
+  plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host)));
 
 async function runSelection<G extends string, V>(
   definition: PlaybookWithFlags<G, V>,
@@ -199,7 +225,7 @@ async function selectAndValidate<G extends string, V>(
   currentRun().limit = hosts;
   const cluster = createCluster(inventory, book.optional);
   const built = buildPlays(book, hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
-  const plays = inventory.facts === undefined ? built : built.map(deferConditions);
+  const plays = inventory.facts === undefined && !getUndecrypted().isPresent ? built : built.map(deferConditions);
   const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
   validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
@@ -282,11 +308,13 @@ function resolveSelection(playbook: string, flags: Flags, inventoryFile: string)
 
 function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boolean): string {
   const hosts = new Set(plays.flatMap((play) => play.hosts.map(({ name }) => name)));
-  const steps = plays.flatMap((play) => play.hosts.flatMap((host) => play.stepsOn(host)));
+  const steps = listSteps(plays);
   const roles = new Set(steps.map(({ role }) => role));
   const partial = new Set(steps.flatMap(({ role, isCheckedInPart }) => (isCheckedInPart === true ? role : [])));
   const limit = `\nOnly --check can validate what follows the first read, on or factsOfAll of: ${[...partial].join(', ')}.`;
-  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${isComplete ? '' : ' as far as they need no facts'}. No host was contacted.${partial.size === 0 ? '' : limit}`;
+  const lacking = [...(isComplete ? [] : ['facts']), ...(getUndecrypted().isPresent ? ['encrypted value'] : [])];
+  const extent = lacking.length === 0 ? '' : ` as far as they need no ${lacking.join(' or ')}`;
+  return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${extent}. No host was contacted.${partial.size === 0 ? '' : limit}`;
 }
 
 function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {

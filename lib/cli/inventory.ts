@@ -7,7 +7,7 @@ import { requireText } from '../core/text.ts';
 import { addProjectNote, isAccepted } from '../core/warning.ts';
 import type { VarsArgument } from '../engine/batch-step.ts';
 import { type Inventory, type LoadedInventory, parseOverrides } from '../inventory/index.ts';
-import { type LoadOptions, loadInventoryOfRun } from '../inventory/load.ts';
+import { loadInventoryOfRun, type RunLoadOptions } from '../inventory/load.ts';
 import { createPins, lockPathOf, readLockFile } from '../inventory/lock-file.ts';
 import { parseOverridesFor } from '../inventory/overrides.ts';
 import { type MapTree, mergeMaps } from '../inventory/tree.ts';
@@ -21,7 +21,7 @@ import type { Hooks } from './hooks.ts';
 import type { HostFlags } from './host-flags.ts';
 
 export type InventoryFlags = Pick<HostFlags, 'inventory' | 'given' | 'vars'> &
-  Pick<LoadOptions, 'offline' | 'pins' | 'lookupHosts'> &
+  Pick<RunLoadOptions, 'isIdentityOptional' | 'offline' | 'pins' | 'lookupHosts'> &
   Pick<Hooks, 'conventions'> & { readonly stage?: Stage | undefined };
 
 type InventoryChoice = Pick<HostFlags, 'inventory' | 'given'>;
@@ -83,6 +83,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
     overrides,
     pins,
     offline: flags.offline ?? false,
+    isIdentityOptional: flags.isIdentityOptional ?? false,
     lookupHosts: flags.lookupHosts,
   });
 }

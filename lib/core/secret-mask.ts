@@ -4,7 +4,7 @@ import { getHashes, hash } from 'node:crypto';
 import { badInput } from './errors.ts';
 import { reportMistake } from './mistakes.ts';
 import { getOrAdd, isObject } from './objects.ts';
-import { isSecret, reveal, type Secret } from './secret.ts';
+import { isSecret, isUnavailableSecret, reveal, type Secret } from './secret.ts';
 import {
   type ConversionKind,
   hasConverted,
@@ -39,7 +39,7 @@ export function masked(value: unknown): unknown {
 /** Calls `visit` with the text and the bytes in a value: also in secrets, in lists, and in the keys and values of maps. */
 export function forEachText(value: unknown, visit: (text: string | Buffer) => void, seen?: Set<object>): void {
   if (typeof value === 'string' || Buffer.isBuffer(value)) return visit(value);
-  if (!isObject(value) || ArrayBuffer.isView(value) || seen?.has(value) === true) return;
+  if (!isObject(value) || ArrayBuffer.isView(value) || isUnavailableSecret(value) || seen?.has(value) === true) return;
   const parts: readonly unknown[] = isSecret(value) ? [reveal(value)] : Object.entries(value).flat();
   const visited = (seen ?? new Set<object>()).add(value);
   for (const part of parts) forEachText(part, visit, visited);

@@ -8,6 +8,7 @@ import { hasUrlCredentials, isToken, maskUrlCredentials, parseUrlCredentials } f
 const minRedactedLength = 6;
 
 const values = new WeakMap<object, unknown>();
+const refusals = new WeakMap<object, () => never>();
 // Sorted longest first, so that a secret that contains another one is masked completely.
 let matchers: readonly SecretMatcher[] = [];
 const registered = new Set<string>();
@@ -29,6 +30,15 @@ export function secret<T>(value: T): Secret<T> {
 export function composedSecret(text: string): Secret<string> {
   return wrap(text);
 }
+
+/** Returns a secret without a value, so that no substitute can be sent or stored. `reveal` calls `refuse`. */
+export function unavailableSecret(refuse: () => never): Secret<string> {
+  const hidden = wrap('');
+  refusals.set(hidden, refuse);
+  return hidden;
+}
+
+export const isUnavailableSecret = (value: unknown): value is Secret<string> => isSecret(value) && refusals.has(value);
 
 /**
  * A template tag for text that contains secrets: secretText`PASSWORD=${password}`. Nothing is quoted or escaped.
@@ -76,6 +86,7 @@ export function isSecret<T = unknown>(value: unknown): value is Secret<T> {
 /** Returns the plain value. Use it only to pass the value to stdin, an upload or a key exchange. */
 export function reveal<T>(hidden: Secret<T>): T;
 export function reveal(hidden: Secret<unknown>): unknown {
+  refusals.get(hidden)?.();
   return values.get(hidden);
 }
 

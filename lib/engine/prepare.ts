@@ -6,7 +6,7 @@ import { findVarInMessage } from '../inventory/find-var.ts';
 import { getValidationState } from '../inventory/problems.ts';
 import type { ShownVar } from '../inventory/show-vars.ts';
 import type { HostView } from '../inventory/types.ts';
-import { findUnknownState } from '../inventory/unknown-vars.ts';
+import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
 import type { Play, PlayOptions } from '../play/play.ts';
 import type { PreparedStep, Step } from '../play/role.ts';
 import { formatFailure } from '../report/failure.ts';
@@ -28,6 +28,8 @@ export interface HostStep {
   readonly owns?: Readonly<Record<string, string>>;
   /** Set if that validation ended at a call that needs a real host. */
   readonly isCheckedInPart?: boolean;
+  /** Set if the step needs a value that was not decrypted, so that it is not validated. */
+  readonly needsIdentity?: boolean;
   /** The index of a `BatchStep` in its play. */
   readonly index?: number;
   /** Lists the hosts of the play to which a `BatchStep` applies. */
@@ -95,13 +97,17 @@ async function prepareHost(play: Play, host: HostView, preparation: Preparation)
   const ready: HostStep[] = [];
   for (const [index, step] of play.steps.entries()) {
     if (!step.isFor(host)) continue;
+    const { reads } = getUndecrypted();
+    const needsIdentity = (): boolean => getUndecrypted().reads > reads;
     try {
       const hostStep = await prepareStep(step, host, preparation);
-      ready.push(isBatchStep(hostStep.prepared) ? placeInPlay(hostStep, play, index) : hostStep);
+      const placed = isBatchStep(hostStep.prepared) ? placeInPlay(hostStep, play, index) : hostStep;
+      ready.push(needsIdentity() ? { ...placed, needsIdentity: true } : placed);
     } catch (error) {
       const located = asKonvergeError(error).at({ host: host.name, role: step.role });
       const state = findUnknownState(error);
-      if (state === 'pending' || state === 'unavailable') ready.push(failingStep(step, located));
+      if (needsIdentity()) ready.push({ ...failingStep(step, located), needsIdentity: true });
+      else if (state === 'pending' || state === 'unavailable') ready.push(failingStep(step, located));
       else errors.push({ host: host.name, error: addLocation(located, lookupVars(host.name)) });
     }
   }

@@ -6,7 +6,7 @@ import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
 import { type HostSchema, omitVars, schemaOfHost } from './group-schemas.ts';
 import type { InventoryLocations } from './locations.ts';
 import { type LocatedNote, type LocatedProblem, listValueProblems } from './problems.ts';
-import { acceptsStringOrNumber } from './schema-paths.ts';
+import { acceptsStringOrNumber, keysAt } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
 import { timeoutFields } from './timeout-multiplier.ts';
 import {
@@ -23,7 +23,8 @@ import {
   type VarTree,
 } from './tree.ts';
 import type { Host, InventoryDefinition, InventorySource, VarsSource } from './types.ts';
-import { addUnknownVars, listUnknownNames } from './unknown-vars.ts';
+import { hideUndecryptedVars } from './undecrypted.ts';
+import { addUnknownVars, getUndecrypted, listUnknownNames, unlessUndecrypted } from './unknown-vars.ts';
 import type { VarsFolder } from './vars-folder.ts';
 
 export interface LoadedHost<V> {
@@ -72,14 +73,20 @@ export function loadHost<G extends string, V>(
   const given = ownOverrides && (source?.commandLine?.evaluate(ownOverrides, name, overrides) ?? ownOverrides);
   const layers = [...groups.map((group) => groupVars.vars.get(group)), sourceVars, ...ownLayers, given];
   const base = groupVars.vars.get('all');
-  const tree = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
+  const merged = layers.filter((layer) => layer !== undefined).reduce(mergeMaps, base ?? toMapTree({}, locations.file));
+  const parse = (input: MapTree): ParsedVars<V> | Failure => parseKnownVars(input, vars, { name, groups }, ownLayers);
+  const isParsable = (): boolean => unlessUndecrypted(() => parse(merged)) !== undefined;
+  const tree = getUndecrypted().isPresent
+    ? hideUndecryptedVars(merged, keysAt(schemaOfHost(vars, groups).combined, []) ?? [], isParsable)
+    : merged;
+
   const roleVars = source?.listRoleVars?.(name, overrides) ?? new Map<string, VarTree>();
   const isShareable =
     (sourceVars?.entries.size ?? 0) + roleVars.size === 0 && fileVars === undefined && given === ownOverrides;
   const key = isShareable ? JSON.stringify([groups, Object.keys(hostVars)]) : undefined;
   const previous = key === undefined ? undefined : cache.get(key);
   const cached = isSameData(previous?.hostVars, hostVars) ? previous : undefined;
-  const parsed = cached ?? parseKnownVars(tree, vars, { name, groups }, ownLayers);
+  const parsed = cached ?? parse(tree);
   if ('problems' in parsed) {
     const problems = parsed.problems.map((problem) => withIgnoreHint({ ...problem, host: name }, source, sourceVars));
     return { problems: base?.entries.size === 0 ? blameEmptyFile(problems, base) : problems };
@@ -125,7 +132,8 @@ function parseKnownVars<V>(
   });
   const partial = omitVars(schemas, unknown);
   if (partial === undefined) {
-    const message = 'needs facts, so the other vars must be parsed without it';
+    const cause = listUnknownNames(tree, 'encrypted').length > 0 ? 'was not decrypted' : 'needs facts';
+    const message = `${cause}, so the other vars must be parsed without it`;
     const fix = 'pass groupVars a plain object schema, and transform its vars one by one';
     return { problems: unknown.map((name) => ({ origin: originAt(tree, [name]), path: [name], message, fix })) };
   }

@@ -23,7 +23,7 @@ import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
 import { type MapTree, type Origin, originAt, toPlainValue, treeAt, type VarPath } from './tree.ts';
 import type { FactsGatherer, Host, Inventory, InventoryDefinition, InventorySource, Problem } from './types.ts';
-import { findUnknownState, listUnknownNames, omitUnknownVars } from './unknown-vars.ts';
+import { findUnknownState, listUnknownNames, omitUnknownVars, unlessUndecrypted } from './unknown-vars.ts';
 import { findSuspiciousValues } from './value-notes.ts';
 import { type FolderOptions, readVarsFolder } from './vars-folder.ts';
 
@@ -44,6 +44,11 @@ export interface LoadOptions {
   readonly lookupHosts?: readonly string[] | undefined;
   /** Resolves the DNS names of hosts. Default: the resolver of the system. */
   readonly lookup?: Lookup;
+}
+
+export interface RunLoadOptions extends LoadOptions {
+  /** No var will be sent to a host or stored, so what is encrypted for others may stay so. See undecrypted.ts. */
+  readonly isIdentityOptional?: boolean;
 }
 
 export interface LoadedInventory<G extends string = string, V = unknown> extends Inventory<G, V> {
@@ -79,16 +84,18 @@ export const loadInventory = <G extends string, V>(
 ): Promise<LoadedInventory<G, V>> => load(inventory, options, (notes) => notes);
 
 /** Like `loadInventory`, but reports the probable mistakes, and leaves them out of `notes`. */
-export const loadInventoryOfRun: typeof loadInventory = (inventory, options) =>
-  load(inventory, options, reportMistakes);
+export const loadInventoryOfRun = <G extends string, V>(
+  inventory: InventoryDefinition<G, V>,
+  options: RunLoadOptions,
+): Promise<LoadedInventory<G, V>> => load(inventory, options, reportMistakes);
 
 async function load<G extends string, V>(
   inventory: InventoryDefinition<G, V>,
-  options: LoadOptions,
+  options: RunLoadOptions,
   selectNotes: typeof reportMistakes,
 ): Promise<LoadedInventory<G, V>> {
   const { file, overrides, env = process.env, cwd = process.cwd(), offline = false, lookup = systemLookup } = options;
-  const { pins = createPins(readLockFile(lockPathOf(file))) } = options;
+  const { pins = createPins(readLockFile(lockPathOf(file))), isIdentityOptional = false } = options;
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
   const completed = await inventory.source?.complete?.(inventory, decryptor, overrides, options.lookupHosts);
@@ -96,7 +103,7 @@ async function load<G extends string, V>(
   const locations = definition.source?.locations ?? findLocations(file, formatPath);
   const { groups, problems: groupProblems } = resolveGroups(definition, locations);
   const files = await withDecryption(decryptor, (decrypt) =>
-    readVarsFolders(definition, dirname(file), { env, decrypt, formatPath }),
+    readVarsFolders(definition, dirname(file), { env, decrypt, formatPath, isIdentityOptional }),
   );
   const ownOverrides = overrides && selectOwnOverrides(definition, overrides);
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
@@ -291,7 +298,8 @@ function runCheck<V>(
   offline: boolean,
 ): readonly Problem[] {
   try {
-    return vars.check(hosts);
+    const message = 'the check of groupVars was skipped, because it needs a value that was not decrypted';
+    return unlessUndecrypted(() => vars.check(hosts)) ?? [{ path: [], message, severity: 'note' }];
   } catch (error) {
     const state = findUnknownState(error);
     if (state === undefined || state === 'invalid') throw error;

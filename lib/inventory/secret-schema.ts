@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
 import type { Diagnostic } from '../core/errors.ts';
-import { isSecret, reveal, type Secret, secret } from '../core/secret.ts';
+import { isSecret, isUnavailableSecret, reveal, type Secret, secret } from '../core/secret.ts';
 
 /** Length limits, in characters. */
 export interface SecretLimits {
@@ -16,6 +16,7 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
   return z
     .custom<string | Secret<string>>()
     .transform((input, context) => {
+      if (isUnavailableSecret(input)) return input;
       const text = isSecret(input) ? reveal(input) : input;
       const problem = checkSecret(text, limits);
       if (typeof text === 'string' && problem === undefined) return isSecret<string>(input) ? input : secret(text);

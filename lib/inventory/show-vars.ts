@@ -1,7 +1,7 @@
 import { isPlainMap } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
 import { formatOrigin, isSensitive, originAt, treeAt, type VarPath, type VarTree } from './tree.ts';
-import { listUnknownNames, omitUnknownVars } from './unknown-vars.ts';
+import { listUnknownNames, omitUnknownVars, stateOf } from './unknown-vars.ts';
 
 export interface ShownVar {
   /** A dotted path, such as `sysctl.net.ipv4.ip_forward`. */
@@ -16,7 +16,7 @@ export interface ShownVar {
 export function listVars(vars: unknown, tree: VarTree): readonly ShownVar[] {
   const unknown = (tree.kind === 'map' ? listUnknownNames(tree) : []).map((path) => ({
     path,
-    value: '(needs facts)',
+    value: stateOf(treeAt(tree, [path])) === 'encrypted' ? '(not decrypted)' : '(needs facts)',
     origin: formatOrigin(originAt(tree, [path])),
   }));
   const known = listLeaves(omitUnknownVars(vars), []).map(([path, value]) => {

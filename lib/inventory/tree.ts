@@ -21,6 +21,8 @@ export interface MapTree extends TreeNode {
   readonly kind: 'map';
   readonly origin: Origin;
   readonly entries: ReadonlyMap<string, VarTree>;
+  /** One of the merged files was not decrypted, and may set any var. */
+  readonly undecryptedFile?: Origin;
 }
 
 export interface ListTree extends TreeNode {
@@ -29,8 +31,11 @@ export interface ListTree extends TreeNode {
   readonly items: readonly VarTree[];
 }
 
-/** A var that needs facts has no value: they are not gathered yet, cannot be gathered, or do not fit its expression. */
-export type UnknownState = 'pending' | 'unavailable' | 'invalid';
+/**
+ * A var that needs facts has no value: they are not gathered yet, cannot be gathered, or do not fit its expression.
+ * Neither has one that stays `encrypted`.
+ */
+export type UnknownState = 'pending' | 'unavailable' | 'invalid' | 'encrypted';
 
 export interface LeafTree extends TreeNode {
   readonly kind: 'leaf';

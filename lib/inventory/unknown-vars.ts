@@ -1,7 +1,7 @@
-// Vars that need Ansible's facts. A host is loaded without their values, and reading one throws. So a role never gets
-// the default of a schema instead, and what does not read them can be validated before the first connection.
+// Vars that need Ansible's facts, or a missing age identity. A host is loaded without their values, and reading one throws.
+// So a role never gets the default of a schema instead, and what does not read them can be validated.
 
-import { badInput, KonvergeError, refused } from '../core/errors.ts';
+import { badInput, type Diagnostic, KonvergeError, refused } from '../core/errors.ts';
 import { isObject } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { formatOrigin, type MapTree, type UnknownState, type VarTree } from './tree.ts';
@@ -37,10 +37,35 @@ export function takePendingReads(): readonly string[] {
   return hosts;
 }
 
+/** Reads are counted, because a template or a check may catch the error and report another. */
+export const getUndecrypted = wholeRunState(() => ({ isPresent: false, reads: 0 }));
+
+/** @throws Refused */
+export function refuseUndecrypted({ message, fix }: Diagnostic): never {
+  getUndecrypted().reads += 1;
+  throw refused(message, { fix, cause: new UnknownVar('encrypted') });
+}
+
+/** Returns the result of `work`, or undefined if it has needed a value that was not decrypted. */
+export function unlessUndecrypted<T>(work: () => T): T | undefined {
+  const state = getUndecrypted();
+  const before = state.reads;
+  try {
+    const result = work();
+    return state.reads === before ? result : undefined;
+  } catch (error) {
+    if (state.reads === before) throw error;
+    return undefined;
+  } finally {
+    state.reads = before;
+  }
+}
+
 /** @throws Refused if the var lacks facts, and BadInput if it cannot be evaluated with them */
 export function assertKnown(host: string, name: string, tree: VarTree | undefined): void {
   if (tree?.kind !== 'leaf' || tree.unknown === undefined || tree.problem === undefined) return;
   const { unknown, problem, origin } = tree;
+  if (unknown === 'encrypted') refuseUndecrypted(problem);
   if (unknown === 'pending') getReadHosts().add(host);
   throw (unknown === 'invalid' ? badInput : refused)(`the var ${name} of ${host} ${problem.message}`, {
     fix: problem.fix,

@@ -4,6 +4,7 @@ import { didYouMean } from '../core/suggest.ts';
 import type { PathFormatter } from './locations.ts';
 import { abbreviateNames, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { type MapTree, mergeMaps } from './tree.ts';
+import { parseWithoutIdentity } from './undecrypted.ts';
 import { parseVarsFile, type VarsFileContext } from './vars-file.ts';
 import {
   describeMisnamed,
@@ -38,6 +39,8 @@ export interface FolderLayout {
 
 export interface FolderOptions extends Pick<VarsFileContext, 'env' | 'decrypt' | 'decryptVault'> {
   readonly formatPath: PathFormatter;
+  /** What is encrypted for others is a note instead of a problem. */
+  readonly isIdentityOptional?: boolean;
 }
 
 /** Returns the name of a group's vars file without the extension: `controlPlane` → `control-plane`. */
@@ -46,7 +49,10 @@ export function groupFileName(group: string): string {
 }
 
 /** Reads and decrypts the file and the directory of each group or host. Whatever else may hold vars is reported. */
-export function readVarsFolder(layout: FolderLayout, { formatPath, ...options }: FolderOptions): VarsFolder {
+export function readVarsFolder(
+  layout: FolderLayout,
+  { formatPath, isIdentityOptional = false, ...options }: FolderOptions,
+): VarsFolder {
   const skipped: SkippedPath[] = [];
   const problems: LocatedProblem[] = [];
   const notes: LocatedNote[] = [];
@@ -56,7 +62,11 @@ export function readVarsFolder(layout: FolderLayout, { formatPath, ...options }:
   for (const { owner, path } of findSources(layout, formatPath, skipped)) {
     const before = skipped.length;
     for (const file of listVarsFiles(path, skipped)) {
-      const { tree, ...parsed } = parseVarsFile(readInputFile(file), { file: formatPath(file), folder, ...options });
+      const bytes = readInputFile(file);
+      const context = { file: formatPath(file), folder, ...options };
+      const { tree, ...parsed } = isIdentityOptional
+        ? parseWithoutIdentity(file, bytes, context, notes)
+        : parseVarsFile(bytes, context);
       const previous = vars.get(owner);
       problems.push(...parsed.problems);
       if (tree === undefined) incomplete.add(owner);

@@ -1,13 +1,19 @@
 import { asKonvergeError, errorMessage } from '../core/errors.ts';
 import { composedSecret, type Secret, secret } from '../core/secret.ts';
 import { decodeText } from '../core/text.ts';
-import { decrypt } from './age.ts';
-import { type Environment, findIdentities } from './identity.ts';
+import { decrypt, deriveRecipient } from './age.ts';
+import { type Environment, findIdentities, isIdentityConfigured } from './identity.ts';
 
 /** The plain text, or the reason why decryption failed. */
 export type DecryptResult =
   | { readonly text: Secret<string> }
-  | { readonly text?: undefined; readonly problem: string; readonly fix: string };
+  | {
+      readonly text?: undefined;
+      readonly problem: string;
+      readonly fix: string;
+      /** Set if the only problem is that the user lacks the key: the public keys that the user does have. */
+      readonly ownKeys?: readonly string[];
+    };
 
 /** Decrypts a `value`, which is one secret, or a `file`, which is text that contains secrets. */
 export type Decryptor = (age: Buffer, kind: 'value' | 'file') => Promise<DecryptResult>;
@@ -20,7 +26,11 @@ export function createDecryptor(env: Environment): Decryptor {
       identities ??= findIdentities(env);
     } catch (error) {
       const { message, details } = asKonvergeError(error);
-      return { problem: `is encrypted, but ${message}`, fix: details.fix ?? '' };
+      return {
+        problem: `is encrypted, but ${message}`,
+        fix: details.fix ?? '',
+        ...(!isIdentityConfigured(env) && { ownKeys: [] }),
+      };
     }
     try {
       const bytes = await decrypt(age, identities);
@@ -29,16 +39,17 @@ export function createDecryptor(env: Environment): Decryptor {
       if (decoded.text !== undefined) return { text: composedSecret(decoded.text) };
       return { problem: `when decrypted, ${decoded.problem}`, fix: `decrypt it, ${decoded.fix}, and encrypt it again` };
     } catch (error) {
-      return describeFailure(errorMessage(error));
+      return describeFailure(errorMessage(error), identities);
     }
   };
 }
 
-function describeFailure(message: string): DecryptResult {
+async function describeFailure(message: string, identities: readonly Secret<string>[]): Promise<DecryptResult> {
   if (message.startsWith('no identity matched')) {
     return {
       problem: 'is not encrypted for your age identity',
       fix: 'ask one of its recipients to add your public key to .age-recipients and run `npx konverge secrets rekey`',
+      ownKeys: await Promise.all(identities.map(deriveRecipient)),
     };
   }
   return {

@@ -1,4 +1,4 @@
-import { statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
@@ -25,6 +25,12 @@ export function findIdentities(env: Environment): readonly Secret<string>[] {
   const file = configured === '' ? defaultIdentityFile(env) : configured;
   return parseIdentities(readIdentityFile(file, configured !== ''), file);
 }
+
+/** Whether the user has provided an identity, even an unusable one. */
+export const isIdentityConfigured = (env: Environment): boolean =>
+  (env['KONVERGE_AGE_IDENTITY'] ?? '').trim() !== '' ||
+  (env['KONVERGE_AGE_IDENTITY_FILE'] ?? '') !== '' ||
+  existsSync(defaultIdentityFile(env));
 
 function parseIdentities(text: string, source: string): readonly Secret<string>[] {
   const lines = text.split('\n').map((line) => line.trim());

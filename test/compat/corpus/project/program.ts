@@ -17,6 +17,7 @@ export const releases = [
   '76bafa38',
   '1bcef78e',
   '44aa85de',
+  '371570b9',
 ] as const;
 export type Release = (typeof releases)[number];
 

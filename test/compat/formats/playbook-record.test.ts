@@ -29,3 +29,19 @@ test("a playbook's record of 0.19.0 has the origin of each entry", () => {
     { name: 'ssh.service', origin: 'found' },
   ]);
 });
+
+test("a playbook's record of 0.19.0 marks the entries that follow a command's output", () => {
+  const name = 'token-6a6a4174d04be75d';
+  const records = new Map([[name, parseRecord(name, readFileSync(fixture(`371570b9/${name}.json`), 'utf8'))]]);
+  const owner = { project: 'shop', playbook: 'token', file: 'token.ts', inventory: 'hosts.ts', host: 'here' };
+  const { status, entries } = selectRecord(records, owner, () => false);
+  expect([status, entries.length]).toEqual(['valid', 2]);
+  expect(entries.filter(({ followsOutput }) => followsOutput)).toMatchObject([{ name: '/srv/token' }]);
+});
+
+test("a role's record of 0.19.0 names the playbook that made each entry", () => {
+  expect(parseRecord('demo', readFileSync(fixture('371570b9/role-record.json'), 'utf8'))).toMatchObject({
+    status: 'valid',
+    entries: [{ type: 'sysctl', name: 'vm.swappiness', earlier: '60', playbook: 'token' }],
+  });
+});

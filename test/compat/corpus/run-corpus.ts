@@ -14,7 +14,7 @@ import { sandbox } from '../../support/sandbox.ts';
 import { buildRelease } from '../releases.ts';
 import { addApiServer, createFixtures, installStubs } from './fixtures.ts';
 import type { Job, Result } from './project/driver.ts';
-import { type Program, type Release, releases } from './project/program.ts';
+import type { Program, Release } from './project/program.ts';
 
 /** The results of one program under one release, and under the checkout from the same state. */
 export interface Comparison {
@@ -29,10 +29,12 @@ export async function runCorpus(
   programs: readonly (readonly [string, Program])[],
   selectReleases: (title: string, program: Program) => readonly Release[],
 ): Promise<ReadonlyMap<string, readonly Comparison[]>> {
+  const used = [...new Set(programs.flatMap(([title, program]) => selectReleases(title, program)))];
+
   // The drivers mount their own overlays. The sandbox supplies the stubs, and a folder in memory for the layers.
   const box = await sandbox();
   await installStubs(box);
-  const [{ folder, url }, built] = await Promise.all([createFixtures(), Promise.all(releases.map(buildRelease))]);
+  const [{ folder, url }, built] = await Promise.all([createFixtures(), Promise.all(used.map(buildRelease))]);
   const clusterPath = programs.some(([, { needsApiServer }]) => needsApiServer) ? [await addApiServer(folder)] : [];
   const drive = await createDriver({
     ...fixedEnvironment,
@@ -50,7 +52,7 @@ export async function runCorpus(
   await drive(root, [{ step: 'setup', layer: base, below: [] }, ...plans.map(({ setup }) => setup)]);
   const oldJobs = (release: Release) =>
     pairs.filter((pair) => pair.release === release).flatMap(({ previous, old }) => [previous ?? [], old].flat());
-  await Promise.all(releases.map((release, i) => drive(`${built[i]}`, oldJobs(release))));
+  await Promise.all(used.map((release, i) => drive(`${built[i]}`, oldJobs(release))));
   // Dealt out by job, because one program can have a job for each release. Three drivers keep two cores busy.
   const newJobs = [...new Set(pairs.map(({ now }) => now))];
   const thirds = [0, 1, 2].map((third) => newJobs.filter((_, i) => i % 3 === third));

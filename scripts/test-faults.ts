@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { z } from 'zod';
 import { hostNames, spareNames } from '../test/lab/layout.ts';
-import { commitOfCode } from './evidence/commit.ts';
+import { commitOfCode, versionAt } from './evidence/commit.ts';
 import { type DeclaredTest, declaredTests, isEndToEndTest, isFaultTest, nameOf } from './evidence/declarations.ts';
 import { lab, programs, sharedClusters } from './evidence/lab.ts';
-import { releaseTests, runTests, selectTests, usesSharedHosts } from './evidence/plan.ts';
+import { isInExtendedSet, releaseTests, runTests, selectTests, usesSharedHosts } from './evidence/plan.ts';
 import { isResultOf, type Result, readResults, recordResult, resultsFile, whyOutstanding } from './evidence/results.ts';
-import { formatDuration, outstandingTable, timeTable } from './evidence/summary.ts';
+import { formatDuration, lastResultsTable, outstandingTable, timeTable } from './evidence/summary.ts';
 import { outcomeOf, vitestReport } from './vitest-report.ts';
 
 // `npm run test:faults -- [--list] [--keep-hosts] [-t PATTERN] [NAME...]`, and with `--release`, `npm run test:release`.
@@ -96,12 +96,19 @@ interface Options {
   readonly 'keep-hosts': boolean;
 }
 
+/** Lists the named tests, or else the extended set with the tests that need a VM. */
+function listFaults(names: readonly string[]): boolean {
+  const tests = names.length > 0 ? selectTests(declaredTests(), names) : declaredTests().filter(isInExtendedSet);
+  console.log(lastResultsTable(tests, readResults(), versionAt));
+  return true;
+}
+
 /** Runs the named tests, or else those of the extended set that have not passed on this commit. */
 function testFaults(names: readonly string[], options: Options): boolean {
   const [selected, commit] = [selectTests(declaredTests(), names), commitOfCode()];
   const reason = (test: DeclaredTest): string | undefined => whyOutstanding(lastResult(test), commit);
   const tests = names.length > 0 ? selected : selected.filter((test) => reason(test) !== undefined);
-  const ok = options.list || runAll(tests, options['keep-hosts']);
+  const ok = runAll(tests, options['keep-hosts']);
   console.log(outstandingTable(selected, reason));
   return ok;
 }
@@ -137,7 +144,8 @@ function main(): boolean {
   const { values, positionals: names } = parseArgs({ allowPositionals: true, options: flags });
   const pattern = values.testNamePattern;
   if (pattern !== undefined && !values.list) return testCases(names, pattern);
-  return values.release ? testRelease(names, values) : testFaults(names, values);
+  if (values.release) return testRelease(names, values);
+  return values.list ? listFaults(names) : testFaults(names, values);
 }
 
 try {

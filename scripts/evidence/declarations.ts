@@ -20,6 +20,7 @@ const levels = [
 const proves = z.record(z.string(), z.enum(levels)).refine((all) => Object.keys(all).length > 0, 'name a feature');
 
 const common = {
+  releaseBinaries: z.array(z.string()).min(1, 'name a program').exactOptional(),
   covers: z.array(z.string()).min(1, 'name a folder or file'),
   proves,
 };
@@ -35,6 +36,8 @@ export interface DeclaredTest {
   readonly needs: z.output<typeof declaration>['needs'];
   /** Whether the default cluster is usable after the test has passed. */
   readonly keepsDefaultCluster: boolean;
+  /** The programs that KONVERGE_LAB_PROGRAMS must have, or else the test is skipped. */
+  readonly releaseBinaries?: readonly string[];
   /** The folders and files that the test is about, relative to the repository. */
   readonly covers: readonly string[];
   readonly proves: z.output<typeof proves>;

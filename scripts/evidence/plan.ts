@@ -14,6 +14,8 @@ function rank({ needs, keepsDefaultCluster }: DeclaredTest): number {
 const inRunOrder = (tests: readonly DeclaredTest[]): readonly DeclaredTest[] =>
   tests.toSorted((a, b) => rank(a) - rank(b));
 
+export const isInExtendedSet = ({ path }: DeclaredTest): boolean => isFaultTest(path) && !isScenario(path);
+
 /** Returns the named tests, or else the extended set without the tests that need a VM, in the order to run them. @throws Error for an unknown name */
 export function selectTests(tests: readonly DeclaredTest[], names: readonly string[]): readonly DeclaredTest[] {
   const hasName = ({ path }: DeclaredTest, name: string): boolean => nameOf(name) === nameOf(path);
@@ -24,9 +26,7 @@ export function selectTests(tests: readonly DeclaredTest[], names: readonly stri
     );
   }
   const isSelected = (test: DeclaredTest): boolean =>
-    names.length > 0
-      ? names.some((name) => hasName(test, name))
-      : isFaultTest(test.path) && !isScenario(test.path) && test.needs !== 'VM';
+    names.length > 0 ? names.some((name) => hasName(test, name)) : isInExtendedSet(test) && test.needs !== 'VM';
   return inRunOrder(tests.filter(isSelected));
 }
 

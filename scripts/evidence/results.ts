@@ -26,10 +26,19 @@ export function whyOutstanding(last: Result | undefined, commit: string | undefi
   return last.result === 'passed' && last.commit === commit ? undefined : `${last.result} at ${last.commit}`;
 }
 
+const byTime = (a: Result, b: Result): number => (a.finished ?? '').localeCompare(b.finished ?? '');
+
+/** Returns the latest result of a test, whether with stubs or with real programs. */
+export const newestResultOf = (test: DeclaredTest, results: readonly Result[]): Result | undefined =>
+  results
+    .filter((each) => isResultOf(each, test))
+    .toSorted(byTime)
+    .at(-1);
+
 /** Keeps the latest result of each test with stubs, and the latest with real programs. A merge can leave several. */
 export function latestResults(results: readonly Result[]): readonly Result[] {
   const keyOf = ({ test, realPrograms }: Result): string => `${nameOf(test)} ${realPrograms}`;
-  const oldestFirst = results.toSorted((a, b) => (a.finished ?? '').localeCompare(b.finished ?? ''));
+  const oldestFirst = results.toSorted(byTime);
   const latest = new Map(oldestFirst.map((entry) => [keyOf(entry), entry]));
   return [...latest.values()].toSorted((a, b) => (keyOf(a) < keyOf(b) ? -1 : 1));
 }

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+releaseBinaries: [calico, crictl, dns-autoscaler]
 covers:
   [cluster/features/etcd.ts, commands/adopt, commands/init, kube/control-plane, kube/encryption, kube/etcd,
    playbooks/adopt.ts, playbooks/init.ts, roles/cni-plugins, roles/containerd, roles/control-plane-config, roles/crictl,

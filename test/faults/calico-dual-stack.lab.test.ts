@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
+releaseBinaries: [calico]
 covers: [kube/calico, roles/calico, roles/calico-preflight, roles/preflight]
 proves:
   Calico with dual stack and its default settings: cluster with real programs

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+releaseBinaries: [calico, crictl]
 covers: [commands/rotate-ca, kube/calico, kube/network, roles/calico, roles/restore, roles/verify]
 proves:
   "Calico with VXLAN between subnets: policies, upgrade, rotate-ca, reboot, restore, remove and reset": cluster with real programs

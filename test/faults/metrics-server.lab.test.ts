@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+releaseBinaries: [flannel, metrics-server]
 covers: [cluster/features/addons, cluster/features/network, playbooks/verify.ts, roles/network-manifest, roles/verify]
 proves:
   metrics-server, and traffic through flannel: cluster with stubs

@@ -1,6 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: true
+releaseBinaries: [buildkit, nerdctl]
 covers: [roles/buildkit, roles/nerdctl]
 proves:
   Building an image on a node with nerdctl and BuildKit: cluster with real programs

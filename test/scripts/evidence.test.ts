@@ -1,4 +1,4 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import {
   type DeclaredTest,
@@ -18,7 +18,7 @@ import {
   selectTests,
 } from '../../scripts/evidence/plan.ts';
 import { latestResults, type Result, readResults, whyOutstanding } from '../../scripts/evidence/results.ts';
-import { timeTable } from '../../scripts/evidence/summary.ts';
+import { lastResultsTable, timeTable } from '../../scripts/evidence/summary.ts';
 
 test.each([
   ['fault', isFaultTest],
@@ -35,6 +35,14 @@ test('no two tests have the same name', () => {
 
 test('everything that a test covers exists', () => {
   expect(declaredTests().flatMap(({ covers }) => covers.filter((path) => !existsSync(path)))).toEqual([]);
+});
+
+test('a test declares release binaries if it skips its suite without them', () => {
+  const isSkippedWithout = ({ path }: DeclaredTest): boolean =>
+    /^(?=.*(suppliedVersions|hasDefaultPrograms)).*\bdescribe\.(runIf|skipIf)/s.test(readFileSync(path, 'utf8'));
+  const faults = declaredTests().filter(({ path }) => isFaultTest(path));
+  const declaring = faults.filter(({ releaseBinaries }) => releaseBinaries !== undefined);
+  expect(declaring.map(({ path }) => path)).toEqual(faults.filter(isSkippedWithout).map(({ path }) => path));
 });
 
 test.each(['roles', 'playbooks', 'commands'])('some test names each entry of %s in `covers`', (folder) => {
@@ -165,6 +173,44 @@ test('the times of a release are listed with their total', () => {
     '59 s  passed  keep-1',
     '59 min 05 s  failed  life',
     '1 h 00 min 04 s  total',
+  ]);
+});
+
+test('the list has the version and duration of each last result, oldest first, and what the test needs', () => {
+  const resultOf = (name: string, commit: string, day: number, rest: Partial<Result> = {}): Result => ({
+    ...pass,
+    test: `test/faults/${name}.lab.test.ts`,
+    commit,
+    finished: `2026-01-0${day}T00:00:00Z`,
+    seconds: 60,
+    ...rest,
+  });
+  const versions: Record<string, string> = { aaaaaaaa: '0.9.0', bbbbbbbb: '0.10.0' };
+  const table = lastResultsTable(
+    [
+      { ...fault('calico', 'own hosts'), releaseBinaries: ['calico', 'crictl'] },
+      fault('broken', 'no lab'),
+      fault('vm', 'VM'),
+      fault('shallow', 'no lab'),
+      fault('unrun', 'default cluster'),
+    ],
+    [
+      resultOf('calico', 'bbbbbbbb', 3, { realPrograms: true, seconds: 1445 }),
+      resultOf('calico', 'aaaaaaaa', 1),
+      resultOf('broken', 'bbbbbbbb', 2, { result: 'failed' }),
+      resultOf('vm', 'aaaaaaaa', 4),
+      resultOf('shallow', 'cccccccc', 5),
+    ],
+    (commit) => versions[commit],
+  );
+  expect(table.replaceAll(/ +/g, ' ').split('\n')).toEqual([
+    'Test Version Result Duration Needs',
+    'unrun none default cluster',
+    'shallow cccccccc passed 1 min 00 s no lab',
+    'vm 0.9.0 passed 1 min 00 s VM',
+    'broken 0.10.0 failed 1 min 00 s no lab',
+    'calico 0.10.0 passed 24 min 05 s own hosts; release binaries of calico, crictl',
+    'Total 27 min 05 s',
   ]);
 });
 

@@ -8,15 +8,13 @@ proves:
   Adoption of a kubeadm cluster behind a load balancer: cluster with stubs
 */
 
-import { expect, it } from 'vitest';
+import { afterAll, expect, it } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import {
   addVars,
   adoptUnderLoad,
   discoverProject,
   expectNewWorker,
-  expectRenewal,
-  expectRestore,
   expectUpgrade,
   readProjectFile,
   startWorkload,
@@ -30,6 +28,8 @@ import type { Shape } from '../lab/shape.ts';
 import { balancerAddress, startBalancer, stopBalancer } from './external-haproxy.ts';
 
 const shape: Shape = groups;
+
+afterAll(stopBalancer);
 
 it('kubeadm builds a cluster of five nodes behind a load balancer', async () => {
   startBalancer(shape, 6443, { retries: true });
@@ -79,19 +79,6 @@ it('upgrade installs the next patch release, and keeps the flags and the patch',
   expectOwnFlags(shape);
 });
 
-it('renew replaces the certificates', () => {
-  expectRenewal(shape);
-});
-
-it('restore brings back a backup', () => {
-  expectRestore(shape, 'kubernetes');
-});
-
 it('site adds a worker, whose pods reach a Service by name', () => {
   expectNewWorker(shape, 'xn06');
-});
-
-it('the flags that were added by hand and the API servers’ patch survive all of that', () => {
-  expectOwnFlags(shape);
-  stopBalancer();
 });

@@ -64,8 +64,7 @@ private directory, which is deleted afterwards, also on failure. It is in memory
       usage: `${program} rekey [FOLDER] [-r age1…]`,
       description: `Re-encrypt every !age value and encrypted file under FOLDER (default: group_vars
 and host_vars next to package.json) for the keys in its nearest .age-recipients,
-and report the added keys. Nothing is written unless everything can be decrypted
-by a key of yours that is listed there. With -r, your key need not be listed.`,
+and report the added keys. Nothing is written unless everything can be decrypted.`,
       options: recipientOptions,
       notes: `Examples\n  ${program} rekey\n  ${program} rekey -r age1…,age1…`,
     }),

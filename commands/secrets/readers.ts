@@ -74,7 +74,7 @@ async function findFormerReaders(ciphertext: Buffer, env: Environment): Promise<
 
 /**
  * Says whom encrypting again adds. Returns undefined if that is certainly nobody.
- * @throws BadInput if the recipients file lacks the key that decrypts it, so that it was meant for other readers
+ * @throws BadInput if the recipients file has more keys, but not the one that decrypts it, so that it was meant for others
  */
 export async function checkNewReaders(
   ciphertext: Buffer,
@@ -83,7 +83,9 @@ export async function checkNewReaders(
   env: Environment,
 ): Promise<string | undefined> {
   const former = await findFormerReaders(ciphertext, env);
-  if (list !== undefined && !former.own.some((key) => keys.includes(key))) {
+  // Replacing or removing your own key adds no reader.
+  const isUnlisted = list !== undefined && !former.own.some((key) => keys.includes(key));
+  if (isUnlisted && keys.length > former.count) {
     const message = `is encrypted for your key ${former.own.join(', ')}, which is not in ${displayPath(list)}, so it may not be meant for the keys there`;
     throw badInput(`${location}  ${message}; nothing was written`, {
       fix: `list its readers in a ${recipientsFile} in or above its directory; or, to hand it over to other keys, name them with --recipient`,

@@ -341,8 +341,19 @@ describe('readers', () => {
     expect(await readersOf(read('team.yaml'))).toEqual(['mine']);
   });
 
-  test('rekey and edit refuse what was encrypted for a key outside the list, unless -r is given', async () => {
-    const files = { [production]: `a: ${ageBlock(await other.encrypt('x'))}`, 'web.age': await other.encrypt('a: 1') };
+  test('rekey replaces your own key', async () => {
+    const files = { [production]: `a: ${ageBlock(await other.encrypt('x'))}` };
+    const { at, run, read } = createProject({ files, env: both });
+    await run('rekey', at('production'));
+    expect(await readersOf(read(production))).toEqual(['mine']);
+  });
+
+  test('rekey and edit add no readers to what was encrypted for a key outside the list, unless -r is given', async () => {
+    const files = {
+      '.age-recipients': `${mine.recipient}\n${(await createTestIdentity()).recipient}\n`,
+      [production]: `a: ${ageBlock(await other.encrypt('x'))}`,
+      'web.age': await other.encrypt('a: 1'),
+    };
     const { at, run, read } = createProject({ files, env: { ...both, EDITOR: 'false' } });
     for (const args of [
       ['rekey', at('production')],

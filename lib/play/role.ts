@@ -46,7 +46,7 @@ export interface Context extends HostHandle {
   readonly secretTemplate: (name: string, data: object) => Secret<string>;
   /**
    * Shows one informational line under the host. With `summary`, the line is instead shown once at the end, if a run of
-   * only this role succeeds without changes. A project can accept the note by its `id`, by default the role's name.
+   * one play that starts with this role succeeds without changes. A project can accept the note by its `id`, by default the role's name.
    */
   readonly note: (text: string, options?: { readonly summary?: boolean; readonly id?: string }) => void;
 }

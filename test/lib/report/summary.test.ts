@@ -15,6 +15,10 @@ test('a run of one role ends with its summary, each line once', () => {
   expect(recapAfter(['verify'])).toMatch(/\nChecked 2 hosts in .*\.\nVerified: DNS\n$/);
 });
 
-test('a run of several roles prints no summary', () => {
+test('so does a play that starts with that role, as that of `verify` does', () => {
+  expect(recapAfter(['verify', 'unlisted-addons'])).toContain('Verified: DNS');
+});
+
+test('a run that starts with another role prints no summary', () => {
   expect(recapAfter(['chrony', 'verify'])).not.toContain('Verified');
 });

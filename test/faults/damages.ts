@@ -8,6 +8,8 @@ export interface Damage {
   readonly resource: string;
   /** Runs as root on the host. Must work after any earlier damage. */
   readonly command: string;
+  /** Set if another damage can undo it, so that it needs a round of its own. */
+  readonly isAlone?: boolean;
 }
 
 const damage =
@@ -74,7 +76,7 @@ export const damages: readonly Damage[] = [
   settings('certificate kube-apiserver', 'rm -f /etc/kubernetes/pki/apiserver.crt'),
   any('kube-images')('images Kubernetes', withoutImage('coredns')),
   // containerd pulls this image again as soon as a pod starts.
-  any('kube-images')('images Kubernetes', withoutImage('pause')),
+  { ...any('kube-images')('images Kubernetes', withoutImage('pause')), isAlone: true },
 
   // Host names, proxy and trusted CAs.
   naming('hostname HOST', 'echo another >/proc/sys/kernel/hostname'),

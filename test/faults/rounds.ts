@@ -14,9 +14,14 @@ export function planRounds(seed: number, size = 7): readonly (readonly AppliedDa
     .tuple(...placements)
     .chain((placed) => fc.shuffledSubarray(placed, { minLength: placed.length, maxLength: placed.length }));
   const [shuffled = []] = fc.sample(all, { seed, numRuns: 1 });
-  return Array.from({ length: Math.ceil(shuffled.length / size) }, (_, round) =>
-    shuffled
-      .slice(round * size, (round + 1) * size)
+
+  const alone = shuffled.filter(({ index }) => damages[index]?.isAlone === true);
+  const mixed = shuffled.filter((placed) => !alone.includes(placed));
+  const rounds = Array.from({ length: Math.ceil(mixed.length / size) }, (_, i) =>
+    mixed.slice(i * size, (i + 1) * size),
+  );
+  return [...alone.map((placed) => [placed]), ...rounds].map((round) =>
+    round
       .toSorted((a, b) => a.index - b.index)
       .flatMap(({ index, host }) => (damages[index] === undefined ? [] : [applyTo(host, damages[index])])),
   );

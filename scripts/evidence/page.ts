@@ -10,7 +10,7 @@ function rowsOf(test: DeclaredTest, results: readonly Result[]): readonly (reado
   const start = [`\`${nameOf(test.path)}\``, Object.keys(test.proves).join('; ')];
   const own = results.filter((result) => isResultOf(result, test));
   if (own.length === 0) return [[...start, '', 'no recorded result']];
-  return own.map((result) => [...start, result.version ?? 'before 0.20.0', describeResult(result)]);
+  return own.map((result) => [...start, result.version ?? '', describeResult(result)]);
 }
 
 /** Rewrites the table of scenarios in docs/evidence.md. */

@@ -10,7 +10,7 @@ const result = z.strictObject({
   realPrograms: z.boolean(),
   result: z.enum(['passed', 'failed']),
   commit: z.string().regex(/^[0-9a-f]{8,40}$/),
-  /** konverge's version at that commit. Recorded since 0.20.0. */
+  /** konverge's version at that commit. */
   version: z.string().optional(),
   /** Absent, like the next two, from a result that was taken from an earlier report. */
   finished: z.iso.datetime().optional(),

@@ -1,5 +1,6 @@
 // Chooses the version of a component that the operator has not set. See docs/compatibility.md.
 
+import { hash } from 'node:crypto';
 import type { AnyResource, Context, HostHandle, Resource } from '../../lib/index.ts';
 import { compareVersions, getPins } from '../../lib/internal.ts';
 import type { ArchiveState } from '../../lib/resources/files/archive.ts';
@@ -25,8 +26,11 @@ export interface Choice {
   readonly checksums?: SourceVars['checksums'];
 }
 
-/** Stands for the checksum of a kept program that came from no known download. There is nothing to fetch for it. */
-export const noDownload = '0'.repeat(64);
+/**
+ * Stands for the checksum of a kept program that came from no known download. There is nothing to fetch for it. It must
+ * differ from every placeholder that a user may write, such as zeros.
+ */
+export const noDownload = hash('sha256', 'konverge: no download');
 
 /** Returns the resource that installs `source`, or for `noDownload` one that leaves the programs as they are. */
 export function unlessKept({ sha256 }: { readonly sha256: string }, install: Resource<ArchiveState>): AnyResource {

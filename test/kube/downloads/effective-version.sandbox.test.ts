@@ -35,6 +35,13 @@ test('a role without version installs the release that the bundle has', async ()
   expect(await box.get('/usr/local/sbin/runc')).toContain('1.0.9');
 });
 
+test('a checksum of zeros is a wrong checksum', async () => {
+  const box = await createRoleMachine();
+  const { url } = await serve({ '/runc': { body: Buffer.from(stubOf('runc', '1.0.9')) } });
+  const source = { amd64: { urls: [`${url}/runc`], sha256: '0'.repeat(64) } };
+  await expect(applyRole(box, runc({ source }))).rejects.toThrow(/sha256|checksum/);
+});
+
 test('a missing member of a program that was copied by hand is named', async () => {
   const box = await createRoleMachine();
   await box.put('/usr/local/bin/daemon', stubOf('daemon', '9.0.0'), 0o755);

@@ -15,17 +15,17 @@ import { inventoryFile, site, ssh } from '../e2e/site.ts';
 import { selectedHosts } from '../lab/layout.ts';
 
 describe('selection on an existing cluster', () => {
-  it('--tags sysctl runs one role on every host', () => {
+  it('--tags sysctl runs that role on every host, after the step that records what it installs', () => {
     const run = site('--tags', 'sysctl');
     expect(run.code).toBe(0);
-    expect(new Set(run.resources.map(({ role }) => role))).toEqual(new Set(['sysctl']));
+    expect(new Set(run.resources.map(({ role }) => role))).toEqual(new Set(['leftovers', 'sysctl']));
     expect(new Set(run.resources.map(({ host }) => host)).size).toBe(selectedHosts.length);
   });
 
   it("--tags chrony,haproxy --limit 'workers:!wn02' runs chrony on wn01 alone", () => {
     const run = site('--tags', 'chrony,haproxy', '--limit', 'workers:!wn02');
     expect(run.code).toBe(0);
-    expect(new Set(run.resources.map(({ host, role }) => `${host} ${role}`))).toEqual(new Set(['wn01 chrony']));
+    expect(new Set(run.resources.map(({ host, role }) => `${host} ${role}`))).toEqual(new Set(['wn01 leftovers', 'wn01 chrony']));
   });
 
   it('a playbook in another directory imports a role by package name', () => {

@@ -39,7 +39,7 @@ test('a checksum of zeros is a wrong checksum', async () => {
   const box = await createRoleMachine();
   const { url } = await serve({ '/runc': { body: Buffer.from(stubOf('runc', '1.0.9')) } });
   const source = { amd64: { urls: [`${url}/runc`], sha256: '0'.repeat(64) } };
-  await expect(applyRole(box, runc({ source }))).rejects.toThrow(/sha256|checksum/);
+  await expect(applyRole(box, runc({ source }))).rejects.toThrow('no source provided the expected file');
 });
 
 test('a missing member of a program that was copied by hand is named', async () => {

@@ -104,7 +104,7 @@ export async function atomicRewrite(host: Writer, path: string, desired: Rewrite
     createTemp: sh`[ "$old" ] || exit 78
 cp -aL "$old" "$t" && cat >"$t" || exit 71`,
     ownership: { mode: desired.mode },
-    checkUnmodified: sh`[ "$(sha256sum <"$old" | cut -c 1-64)" = ${checksum} ] && [ "$old" -ef "./$name" ] || exit 78`,
+    checkUnmodified: sh`[ "$(sha256sum <"$old")" = ${`${checksum}  -`} ] && [ "$old" -ef "./$name" ] || exit 78`,
   });
 }
 
@@ -153,13 +153,13 @@ function buildWrite(
 ${defineTempFiles()}${defineKeepAttributes}
 umask 077
 ${enterParentOf(path, strategy.ownership.owner)}
-old=
-if [ -h "./$name" ]; then :; elif [ -e "./$name" ]; then open_file "$name" || exit; old=$file; fi
+old= dir_stat=$(stat -c '%f %u %g' .)
+if [ -h "./$name" ]; then :; elif [ -e "./$name" ]; then open_file "$name" $dir_stat || exit; old=$file; fi
 remove_temp ${baseName(tempPathPrefix(path))}.*
 temp=${baseName(temp)}
 trap 'remove_temp "$temp"' EXIT
 trap 'exit 143' HUP INT TERM
-temp_file "$temp" || exit
+temp_file "$temp" $dir_stat || exit
 ${strategy.createTemp}
 [ "$(wc -c <"$t")" -eq ${size} ] || exit 72
 ${desired.validate === undefined ? sh`` : validateScript(desired.validate, temp)}

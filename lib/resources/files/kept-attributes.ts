@@ -31,16 +31,25 @@ copy_attributes() {
   fi
 }`;
 
+/** Without an ACL on either file, one call of cp(1) is enough. Only the ls(1) of BusyBox cannot show that. */
+const defineCopyWithoutAcl = sh`
+copy_without_acl() {
+  ! [ /bin/ls -ef /bin/busybox ] || return
+  case $(ls -ldnL "$1" "$2") in '' | *'+ '*) return 1 ;; esac
+  cp --attributes-only --preserve=xattr "$1" "$2" 2>/dev/null
+}`;
+
 /**
  * Defines `keep_attributes OLD NEW SCRATCH [no-acl]`, which gives the file NEW the ACL and extended attributes of OLD,
  * including file capabilities. Call it after chown(1), which clears those. NEW keeps its mode, whose group bits limit
  * the ACL. If its mode or group differs from that of OLD, it also keeps its entry `group::`.
- * The attributes pass through the empty file SCRATCH, so that NEW is never as readable as OLD was. If they
+ * An ACL passes through the empty file SCRATCH, so that NEW is never as readable as OLD was. If the attributes
  * cannot be copied, it says so on stderr; it fails only if NEW has lost its mode. On a host without /etc/xattr.conf,
  * cp(1) takes the ACL for an extended attribute, so `no-acl` then copies nothing from a file that has one.
  */
-export const defineKeepAttributes: Script = sh`${defineCopies}
-keep_attributes() (
+export const defineKeepAttributes: Script = sh`${defineCopies}${defineCopyWithoutAcl}
+keep_attributes() { copy_without_acl "$1" "$2" || copy_through_scratch "$@"; }
+copy_through_scratch() (
   gnu_cp=; if has_gnu_cp; then gnu_cp=1; fi
   mode=$(stat -c %a "$2") && chmod u+w "$2" && rm -f "$3" && touch "$3" || exit
   group_entry= entry_of=$2

@@ -18,12 +18,14 @@ open_stage() {
     distrust "$1" 'was replaced while in use'
 }
 
-# temp_file NAME
-# Sets `t` to ./NAME in a private directory, and otherwise to a file in the stage ./NAME.
+# temp_file NAME [DIR_MODE DIR_UID DIR_GID]
+# Sets `t` to ./NAME in a private directory, and otherwise to a file in the stage ./NAME. The other arguments are those
+# of `open_file`.
 # shellcheck disable=SC2034 # The caller reads `t`.
 temp_file() {
   t=./$1
-  is_private $(stat -c '%f %u %g' .) && return
+  [ $# -gt 1 ] || set -- "$1" $(stat -c '%f %u %g' .)
+  is_private "$2" "$3" "$4" && return
   open_stage "$1" && t=$stage/new
 }
 

@@ -61,7 +61,11 @@ export const changedFiles = (resource: AnyResource): readonly string[] =>
 export function touchStamp(resource: AnyResource): Script | undefined {
   if (changedFiles(resource).length === 0) return undefined;
   const key = resourceKey(resource);
-  const touchIn = (dir: string): Script => sh`{ mkdir -p ${statePath(dir)} && touch ${statePath(`${dir}/${key}`)}; }`;
+  const touchIn = (dir: string): Script => {
+    const [folder, stamp] = [statePath(dir), statePath(`${dir}/${key}`)];
+    // Truncating an empty file sets its time too, and starts no process.
+    return sh`{ { [ -d ${folder} ] || mkdir -p ${folder}; } && if [ -s ${stamp} ]; then touch ${stamp}; else true >${stamp}; fi; }`;
+  };
   return sh`{ ${touchIn(stampDir)} || ${touchIn(fallbackStampDir)}; } 2>/dev/null`;
 }
 

@@ -49,11 +49,20 @@ const defaultFix =
   'do not put a Secret in a plain string or JSON.stringify: write secretText`PASSWORD=${password}` or use ' +
   'secretTemplate, and pass the result to an option that takes a Secret, such as content, stdin or env';
 
+const conversionKinds = ['text', 'dump'] as const;
+
+const detectorOf = (kind: (typeof conversionKinds)[number]): ((text: string | Buffer) => boolean) =>
+  getOrAdd(detectors, kind, () => createDetector(kind));
+
+/** Whether `assertNoMask` would throw. */
+export const containsMask = (text: Buffer): boolean =>
+  conversionKinds.some((kind) => hasConverted(kind) && detectorOf(kind)(text));
+
 /** @throws BadInput if the value holds the mask of a secret */
 export function assertNoMask(what: string, value: unknown, fix = defaultFix): void {
-  for (const kind of ['text', 'dump'] as const) {
+  for (const kind of conversionKinds) {
     if (!hasConverted(kind)) continue;
-    const hasMask = getOrAdd(detectors, kind, () => createDetector(kind));
+    const hasMask = detectorOf(kind);
     forEachText(value, (text) => {
       if (!hasMask(text)) return;
       const origin = takeOrigin(kind);

@@ -236,7 +236,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       await probes.beforeApply();
       run.probeCache.recordWrite(host, target.host.name);
     },
-    recordSubjects: (resources) => tracker?.beforeChange(target, resources),
+    recordSubjects: (items) => tracker?.beforeChange(target, items),
     afterApply: () => run.probeCache.recordWrite(host, target.host.name),
     applyQueue,
     changed,

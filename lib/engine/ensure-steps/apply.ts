@@ -5,6 +5,7 @@ import { guardPriorChanges } from '../apply-signature.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
 import { createWriter, type LostCommand } from '../writer.ts';
+import { selectCandidates } from './batch-selection.ts';
 import { sendBatch } from './batch-writes.ts';
 import { type EnsureCall, type Item, itemsFrom, priorAfter, resourcesOf, runAccess, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
@@ -28,7 +29,7 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   context.throwIfInterrupted();
   await context.beforeApply();
   if (effectOf(item.resource) === 'change') await assertAllowed(call, item);
-  await context.recordSubjects?.(resourcesOf(itemsFrom(call, item)));
+  await context.recordSubjects?.(selectCandidates(call, item));
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => sendBatch(call, item).then(() => applyOrReplay(call, item));
   // The id of a wait names its condition.
@@ -56,6 +57,7 @@ async function applyWithRetry(
   const { context, prior } = call;
   const { resource, state } = item;
   const probed = resourcesOf(toReprobe);
+  for (const later of itemsFrom(call, item)) later.isOutdated = true;
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const session = item.sent?.replay ?? context.session;
   const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), stamp);

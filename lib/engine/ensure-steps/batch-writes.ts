@@ -1,42 +1,30 @@
 // Sends the writes of consecutive resources in one round trip. Each resource then goes through its usual steps with the
 // stored results, so that its errors, output and events are those of a write of its own.
 
-import type { SequenceStep, Session } from '../../connection/session.ts';
-import { inlineLimit } from '../../connection/shell/frame.ts';
+import type { Session } from '../../connection/session.ts';
 import { asKonvergeError } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
-import { batchedWriteOf } from '../../resources/batched-write.ts';
 import type { CommandResult } from '../../resources/contract.ts';
-import { touchStamp } from '../../resources/handlers/watch.ts';
-import { lines, type Script, sh } from '../../script/sh.ts';
-import { parseStates, resourceTitle } from '../results.ts';
-import { collectWatches } from '../watches.ts';
-import { type EnsureCall, type Item, itemsFrom, resourcesOf } from './call.ts';
-import { notifies } from './handlers.ts';
+import type { Script } from '../../script/sh.ts';
+import { parseStates } from '../results.ts';
+import { selectWrites, type Write } from './batch-selection.ts';
+import type { EnsureCall, Item } from './call.ts';
 import { selectToReprobe } from './probe.ts';
-
-/** Ctrl-C takes effect after the batch, and progress is shown then. */
-const maxWrites = 40;
-/** The check of an unchanged resource starts processes, so beyond this many a new round trip costs less. */
-const maxUnchangedInARow = 10;
-
-interface Write {
-  readonly item: Item;
-  /** Its checks and `command`, in order. */
-  readonly steps: readonly SequenceStep[];
-  readonly command: SequenceStep;
-}
 
 /** Sets `sent` of each item whose write has run. It does nothing unless another write can go with that of `first`. */
 export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   const { session, changeHistory } = call.context;
   // With a plan, each change is approved and recorded right before it is made.
   if (session.runSequence === undefined || changeHistory !== undefined) return;
+
   const writes = selectWrites(call, first);
   const last = writes.at(-1)?.item ?? first;
   if (last === first) return;
+
   const earlier = call.items.slice(call.items.indexOf(first), call.items.indexOf(last));
-  const probes = [...earlier, ...selectToReprobe(call, last)].map(({ resource }) => resource.probe.script);
+  const probes = [
+    ...new Set([...earlier, ...selectToReprobe(call, last)].map(({ resource }) => resource.probe.script)),
+  ];
   const steps = writes.flatMap((write) => write.steps);
   try {
     const answer = await session.runSequence(steps, probes);
@@ -47,27 +35,6 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
     if (error.code !== 'ConnectionLost') throw error.with({ touched: true });
     await findFinishedWrites(call, writes);
   }
-}
-
-function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
-  const watches = collectWatches(resourcesOf(call.items), call.context.watches);
-  const writes: Write[] = [];
-  let checks: SequenceStep[] = [];
-  for (const item of itemsFrom(call, first)) {
-    const { resource, state } = item;
-    const write = batchedWriteOf(resource, state, call.prior);
-    if (write === undefined || writes.length === maxWrites || checks.length > maxUnchangedInARow) break;
-    if (item !== first) checks.push({ script: write.isAsProbed });
-    if (resource.diff(state, call.prior).length === 0) continue;
-    if (write.command === undefined || write.command.stdin.length > inlineLimit) break;
-    // A watch needs a command of its own before the write.
-    if (watches.has(resourceTitle(resource))) break;
-    const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
-    const command = { ...write.command, script: lines(stamp ?? sh``, write.command.script) };
-    writes.push({ item, command, steps: [...checks, command, { script: write.isConverged }] });
-    checks = [];
-  }
-  return writes;
 }
 
 const success: CommandResult = { code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 };
@@ -90,9 +57,11 @@ function storeResults(
   results: readonly CommandResult[],
   probed: ReadonlyMap<Script, CommandResult | undefined>,
 ): void {
-  for (const [i, { item }] of writes.entries()) {
+  for (const [i, { item, states }] of writes.entries()) {
     const result = results[i];
     if (result === undefined) return;
+
+    for (const [checked, state] of states) checked.state = state;
     const run: Session['run'] = async ([, ...probes], options) => {
       for (const line of result.stderr.toString().match(/.+/g) ?? []) options?.onLine?.(redact(line), 'stderr');
       const stored = probes.flatMap((probe) => probed.get(probe) ?? []);

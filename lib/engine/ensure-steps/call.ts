@@ -28,7 +28,7 @@ export interface EnsureContext {
   /** Resolves when the apply may start, and invalidates the host's cached probe results. */
   beforeApply(): Promise<void>;
   /** Adds what these resources keep present to the playbook's record on the host. */
-  recordSubjects?(resources: readonly AnyResource[]): Promise<void> | undefined;
+  recordSubjects?(items: readonly Item[]): Promise<void> | undefined;
   afterApply(): void;
   /** Shared with the roles of other hosts that act on this one. */
   readonly applyQueue?: ApplyQueue;
@@ -83,6 +83,8 @@ export interface Item {
   readonly resource: AnyResource;
   /** The result of the resource's latest probe. */
   state: unknown;
+  /** Set if a resource has been applied since that probe. */
+  isOutdated?: boolean;
   /** What its `apply` has passed to `reportChange`. */
   unforeseen?: Change[];
   /** The notes of its `explain` and `apply`, which may find the same. */

@@ -68,7 +68,10 @@ export async function reprobe(
 }
 
 export function setStates(items: readonly Item[], states: readonly unknown[]): void {
-  for (const [i, item] of items.entries()) item.state = states[i];
+  for (const [i, item] of items.entries()) {
+    item.state = states[i];
+    item.isOutdated = false;
+  }
 }
 
 const probeScripts = (resources: readonly AnyResource[]): Script[] => resources.map(({ probe }) => probe.script);

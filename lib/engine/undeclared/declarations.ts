@@ -39,10 +39,9 @@ export class Declarations {
     this.#unseen = new Set(earlier.keys());
   }
 
-  /** Returns the entries that the resources would add. */
-  listAdditions(resources: readonly AnyResource[], declarer: Declarer): readonly Entry[] {
-    return resources
-      .flatMap((resource) => subjectsOf(resource))
+  /** Returns the entries that the resource would add. */
+  listAdditions(resource: AnyResource, declarer: Declarer): readonly Entry[] {
+    return subjectsOf(resource)
       .filter((subject) => !this.entries.has(subjectKey(subject)) && !this.pending.has(subjectKey(subject)))
       .map((subject) => toEntry(subject, declarer));
   }

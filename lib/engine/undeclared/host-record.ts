@@ -4,12 +4,15 @@ import { asKonvergeError, isHostError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isAccepted } from '../../core/warning.ts';
 import type { Undeclared } from '../../report/events.ts';
+import { batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
-import { keysCoveredBy, subjectKey } from '../../resources/subjects/declared.ts';
+import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
+import { subjectExists } from '../../resources/subjects/existence.ts';
 import { type Presence, unknown } from '../../resources/subjects/presence.ts';
 import { existenceProbe, inRemovalOrder, presenceProbe } from '../../resources/subjects/removal.ts';
 import type { Emit } from '../emit.ts';
+import type { Item } from '../ensure-steps/call.ts';
 import { parseProbeResult } from '../results.ts';
 import { adviseOn } from './advice.ts';
 import { Declarations, type Declarer, type Entries, toEntries } from './declarations.ts';
@@ -65,20 +68,44 @@ export class HostRecord {
   }
 
   /** Records new subjects and their origin before they are created, so that a killed run cannot lose either. */
-  async writeAhead(resources: readonly AnyResource[], declarer: Declarer): Promise<void> {
+  async writeAhead(items: readonly Item[], declarer: Declarer): Promise<void> {
     const { entries, pending } = this.declarations;
-    const additions = this.declarations.listAdditions(resources, declarer);
-    for (const { entry, presence } of await this.#probe(additions, existenceProbe))
-      pending.set(subjectKey(entry), {
-        ...entry,
-        ...omitUndefined({ origin: this.#findOrigin(entry, presence.state) }),
-      });
+    const additions = (await this.#findAdditions(items, declarer)).map(({ entry, presence }) => ({
+      ...entry,
+      ...omitUndefined({ origin: this.#findOrigin(entry, presence.state) }),
+    }));
+    for (const entry of additions) pending.set(subjectKey(entry), entry);
 
-    if (additions.length > 0 && this.#writeError === undefined) await this.#write(new Map([...entries, ...pending]));
+    const isWritten = additions.every((entry) => isDeepStrictEqual(entry, this.#written?.get(subjectKey(entry))));
+    if (!isWritten && this.#writeError === undefined) await this.#write(new Map([...entries, ...pending]));
+  }
+
+  /** Probes only the subjects about which the current state of their resource does not tell. */
+  async #findAdditions(items: readonly Item[], declarer: Declarer): Promise<readonly ProbedEntry[]> {
+    const known: ProbedEntry[] = [];
+    const toProbe: Entry[] = [];
+    for (const { resource, state, isOutdated } of items) {
+      const exists = isOutdated === true ? undefined : subjectExists(resource, state);
+      if (exists !== undefined) this.#reopenOrigin(resource);
+
+      for (const entry of this.declarations.listAdditions(resource, declarer)) {
+        if (exists === undefined) toProbe.push(entry);
+        else known.push({ entry, presence: { state: exists ? 'present' : 'absent' } });
+      }
+    }
+    return [...known, ...(await this.#probe(toProbe, existenceProbe))];
+  }
+
+  /** A batch is recorded as a whole, but may end early, because a new link has changed what a later path leads to. */
+  #reopenOrigin(resource: AnyResource): void {
+    const { pending } = this.declarations;
+    if (pending.size === 0 || batchableOf(resource) === undefined) return;
+    for (const subject of subjectsOf(resource)) pending.delete(subjectKey(subject));
   }
 
   /** A resource that needs no change has found its subjects on the host. */
   declare(resource: AnyResource, declarer: Declarer, isUnchanged: boolean): void {
+    if (isUnchanged) this.#reopenOrigin(resource);
     const state = isUnchanged ? 'present' : 'unknown';
     this.declarations.declare(resource, declarer, (subject) => this.#findOrigin(subject, state));
   }

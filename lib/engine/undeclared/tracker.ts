@@ -4,9 +4,9 @@ import { getOrAdd } from '../../core/objects.ts';
 import { withPause } from '../../play/recording.ts';
 import type { RoleContext } from '../../play/role.ts';
 import type { ResourceStatus, Undeclared } from '../../report/events.ts';
-import { isBatchable } from '../../resources/batched-write.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
+import type { Item } from '../ensure-steps/call.ts';
 import type { FailureLog } from '../failures.ts';
 import type { ConnectedHost } from '../host-pool.ts';
 import type { Declarer } from './declarations.ts';
@@ -22,8 +22,8 @@ export interface DeclarationTracker {
 export interface RoleTracker {
   /** Returns the context to run the role in. */
   observe(context: RoleContext): RoleContext;
-  /** Called before an apply, with its resource and those that follow it in the `ensure` call. */
-  beforeChange(target: ConnectedHost, resources: readonly AnyResource[]): Promise<void>;
+  /** Called before an apply, with its item and those that may be written in one batch with it. */
+  beforeChange(target: ConnectedHost, items: readonly Item[]): Promise<void>;
   report(target: ConnectedHost, resource: AnyResource, status: ResourceStatus): void;
 }
 
@@ -67,12 +67,9 @@ function trackRole(
   failures.subscribe(onIncomplete);
   return {
     observe: (context) => withPause(watchContext(context, onIncomplete, onUncertain), pause),
-    async beforeChange(target, resources) {
-      if (isRecorded(target))
-        await record.writeAhead(
-          selectNextWrites(resources).filter((resource) => !mayStay(resource)),
-          declarer,
-        );
+    async beforeChange(target, items) {
+      const recorded = items.filter(({ resource }) => !mayStay(resource));
+      if (isRecorded(target)) await record.writeAhead(recorded, declarer);
     },
     report(target, resource, status) {
       const { declarations } = recordOf(target);
@@ -89,15 +86,6 @@ function trackRole(
       if (status === 'would-change' && traitsOf(resource).hasFreeId === true) onUncertain();
     },
   };
-}
-
-/**
- * Returns the first resource, and those that may be written in one batch with it. The origin of a later one is still
- * open, because a mount or a package, for example, can bring its file.
- */
-function selectNextWrites(resources: readonly AnyResource[]): readonly AnyResource[] {
-  const end = resources.findIndex((resource) => !isBatchable(resource));
-  return end === -1 ? resources : resources.slice(0, Math.max(end, 1));
 }
 
 const mayStay = ({ acceptedNotes = [] }: AnyResource): boolean => acceptedNotes.includes('undeclared');

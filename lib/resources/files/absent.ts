@@ -1,12 +1,14 @@
 import { badInput } from '../../core/errors.ts';
 import { isCalledByBuiltIn } from '../../core/stack.ts';
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
 import { parseUnitPath } from '../services/unit-name.ts';
 import { kindWithTraits } from '../traits.ts';
+import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
 import { describeType, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
@@ -33,7 +35,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   }
   // Built-in roles reload systemd themselves.
   const unitNote = parseUnitPath(target) && !isCalledByBuiltIn(absent) && describeLoadedUnit(target);
-  return {
+  const resource: Resource<PathState> = {
     // A removed file has no modification time, so it needs a stamp.
     ...kindWithTraits('absent', { paths: 'remove', needsStamp: true, probesPath: true, alternates: true }),
     id: path,
@@ -41,14 +43,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
     probe: pathProbe({ path: target }),
     diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
     async apply(host) {
-      const script = sh`${defineSafePath()}
-${removal}
-enter_dir ${parentDir(target)} || case $? in 67) exit 67 ;; *) exit 0 ;; esac
-p=./${baseName(target)}
-if [ -h "$p" ]; then rm -f "$p" || exit 71; exit; fi
-${recursive ? sh`remove_tree "$p"; exit` : sh``}
-unmounted "$p" || exit
-if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
+      const script = applyScript(target, recursive);
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `remove ${target}` });
       if (unitNote) host.note?.(unitNote, 'unit-not-reloaded');
     },
@@ -56,7 +51,25 @@ if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
       { path: target, type: 'absent', below: () => ({ type: 'absent' }) },
     ]),
   };
+  return withBatchedWrite(resource, {
+    path: target,
+    redirects: true,
+    // The removal of a tree may take any time.
+    describe: (state) =>
+      state.type === 'directory'
+        ? undefined
+        : { isAsProbed: hasState(target, state), command: { script: applyScript(target, recursive) } },
+  });
 }
+
+const applyScript = (path: string, recursive: boolean): Script => sh`${defineSafePath()}
+${removal}
+enter_dir ${parentDir(path)} || case $? in 67) exit 67 ;; *) exit 0 ;; esac
+p=./${baseName(path)}
+if [ -h "$p" ]; then rm -f "$p" || exit 71; exit; fi
+${recursive ? sh`remove_tree "$p"; exit` : sh``}
+unmounted "$p" || exit
+if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
 
 const describeLoadedUnit = (path: string): string =>
   `systemd keeps the settings of ${path} until it is reloaded; remove the file with unitAbsent(), which reloads it`;

@@ -98,14 +98,22 @@ const replacement = (ownership: Ownership): WriteStrategy => ({
  * @throws CommandFailed, including when the file was modified or removed in the meantime
  */
 export async function atomicRewrite(host: Writer, path: string, desired: RewriteRequest): Promise<void> {
-  const checksum = hash('sha256', desired.before);
-  await write(host, path, desired, {
+  await write(host, path, desired, rewriting(desired));
+}
+
+/** Returns the script that `atomicRewrite` runs. It reads the content from stdin. */
+export const atomicRewriteScript = (path: string, desired: RewriteRequest): Script =>
+  buildWrite(path, desired, rewriting(desired)).script;
+
+function rewriting({ before, mode }: RewriteRequest): WriteStrategy {
+  const checksumLine = `${hash('sha256', before)}  -`;
+  return {
     // Overwriting a `cp -a` copy preserves every attribute that GNU cp(1) supports.
     createTemp: sh`[ "$old" ] || exit 78
 cp -aL "$old" "$t" && cat >"$t" || exit 71`,
-    ownership: { mode: desired.mode },
-    checkUnmodified: sh`[ "$(sha256sum <"$old")" = ${`${checksum}  -`} ] && [ "$old" -ef "./$name" ] || exit 78`,
-  });
+    ownership: { mode },
+    checkUnmodified: sh`[ "$(sha256sum <"$old")" = ${checksumLine} ] && [ "$old" -ef "./$name" ] || exit 78`,
+  };
 }
 
 /**
@@ -113,13 +121,18 @@ cp -aL "$old" "$t" && cat >"$t" || exit 71`,
  * differs, chown(1) is not called, because it would clear the file's capabilities.
  */
 export async function setOwnership(host: Writer, path: string, desired: Ownership, current?: PathState): Promise<void> {
+  const script = setOwnershipScript(path, desired, current);
+  await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
+}
+
+/** Returns the script that `setOwnership` runs. */
+export function setOwnershipScript(path: string, desired: Ownership, current?: PathState): Script {
   const { mode, ...owners } = desired;
   const hasOwners = current?.type === 'file' && ownershipChanges(current, owners).length === 0;
-  const script = sh`${defineSafePath()}
+  return sh`${defineSafePath()}
 p=${path}
 enter_dir ${parentDir(path)} && open_file ${baseName(path)} || case $? in 67) exit 67 ;; *) exit 69 ;; esac
 ${updateOwnership(hasOwners ? { mode } : desired, sh`"$file"`)} || exit 74`;
-  await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
 }
 
 interface WriteStrategy {

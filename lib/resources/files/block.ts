@@ -1,6 +1,7 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
+import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { type Note, notesFrom } from '../note-ids.ts';
 import { blockSubject } from '../subjects/subject.ts';
@@ -74,11 +75,10 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   });
   const notes = (state: TextState): readonly Note[] => listNotes('block', path, state, name, custom);
-  return {
-    ...resource,
+  return extendBatchable(resource, {
     probe: { ...resource.probe, ...notesFrom(notes) },
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
-  };
+  });
 }
 
 /**
@@ -101,15 +101,14 @@ export function blockAbsent(
     edit: (before) => afterMark(before, (text) => withoutBlock(text, toByteString(name), custom)),
     validate,
   });
-  return {
-    ...resource,
+  return extendBatchable(resource, {
     probe: {
       ...resource.probe,
       ...notesFrom((state: TextState) => listNotes('blockAbsent', path, state, name, custom)),
     },
     diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
-  };
+  });
 }
 
 /** Returns `text` without the named block. All strings are byte strings. */

@@ -1,17 +1,21 @@
 import { systemDirectory } from '../../../compat/system-directory.ts';
 import { badInput } from '../../core/errors.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
 import { kindWithTraits } from '../traits.ts';
 import { withAccessNotes } from './access-notes.ts';
+import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
 import {
   effectiveOwnership,
   formatOwnership,
+  hasOwnership,
+  type Ownership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
@@ -54,8 +58,34 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
         : [typeChange(state, 'directory')];
     },
     async apply(host) {
-      const script = sh`${defineSafePath()}
-${enterParentOf(target, desired.owner)}
+      const script = applyScript(target, desired);
+      await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
+    },
+    // The mtime of a directory shows changes of its entries, which this resource does not manage.
+    evidence: withClaims(evidenceOf(['directory', target, desired]), () => [
+      { path: target, type: 'directory', followsLink: true, ...(!isSystem && desired) },
+    ]),
+  };
+  if (isSystem) return systemDirectory(target, resource);
+
+  return withBatchedWrite(resource, {
+    path: target,
+    describe(state, prior) {
+      // A new owner or mode is set alone. It decides which links below are trusted, and which diffs are shown.
+      if (state.type === 'directory') return { isAsProbed: hasState(target, state) };
+      if (state.type !== 'absent') return undefined;
+
+      return {
+        isAsProbed: hasState(target, state),
+        command: { script: applyScript(target, desired) },
+        isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
+      };
+    },
+  });
+}
+
+const applyScript = (path: string, desired: Ownership): Script => sh`${defineSafePath()}
+${enterParentOf(path, desired.owner)}
 if [ ! -h "./$name" ] && [ ! -e "./$name" ]; then
   mkdir -m 0700 "./$name" || exit 70
   ${restoreLabel(sh`"$p"`)}
@@ -65,15 +95,6 @@ for system_dir in ${[...systemDirectories]}; do
   if [ "$PWD" = "$system_dir" ]; then exit 68; fi
 done
 ${updateOwnership(desired, sh`.`)} || exit 74`;
-      await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
-    },
-    // The mtime of a directory shows changes of its entries, which this resource does not manage.
-    evidence: withClaims(evidenceOf(['directory', target, desired]), () => [
-      { path: target, type: 'directory', followsLink: true, ...(!isSystem && desired) },
-    ]),
-  };
-  return isSystem ? systemDirectory(target, resource) : resource;
-}
 
 const exitCodeErrors = (path: string): ExitCodeErrors => ({
   ...safePathErrors(path),

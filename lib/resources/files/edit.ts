@@ -1,18 +1,28 @@
 import { isUtf8 } from 'node:buffer';
+import { hash } from 'node:crypto';
 import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
 import { isRefused, refuseMistake } from '../../core/mistakes.ts';
 import { findConvertedObject, reportConvertedObject } from '../../core/object-text.ts';
 import { captureStack, findUserLine } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
+import { type BatchedWrite, withBatchedWrite } from '../batched-write.ts';
 import type { Change, Probe, Resource, ResourceTraits, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { toWrite } from '../needs-root.ts';
 import { type Note, notesFrom } from '../note-ids.ts';
 import { parseOrThrow } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
-import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
+import { hasPrivacy, hasState } from './as-probed.ts';
+import {
+  atomicRewrite,
+  atomicRewriteScript,
+  atomicWrite,
+  atomicWriteScript,
+  checkValidator,
+  type Validator,
+} from './atomic-write.ts';
 import { withClaims } from './claims.ts';
-import { formatMode } from './ownership.ts';
+import { formatMode, hasOwnership } from './ownership.ts';
 import {
   describeType,
   inspectPath,
@@ -99,7 +109,7 @@ export function editResource(kind: string, path: string, name: string, part: Par
   const notes = (state: TextState): readonly Note[] =>
     isExposed(state) ? [{ id: exposure.id, text: `${exposure.message}; ${exposure.fix}` }] : [];
 
-  return {
+  const resource: Resource<TextState> = {
     ...kindWithTraits(kind, { paths: 'edit', ...part.traits }),
     id: `${path}: ${name}`,
     needsRoot: () => toWrite(target),
@@ -120,7 +130,40 @@ export function editResource(kind: string, path: string, name: string, part: Par
       },
     ]),
   };
+  // A validator may read other files, and take any time.
+  if (part.validate !== undefined) return resource;
+  return withBatchedWrite(resource, { path: target, describe: (state) => describeBatchedEdit(target, desired, state) });
 }
+
+/** The commands are those of `applyEdit`. */
+function describeBatchedEdit(path: string, desired: Edit, state: TextState): BatchedWrite<TextState> | undefined {
+  if (state.type !== 'file' && state.type !== 'absent') return undefined;
+
+  const { before, after: content } = editContent(state, desired);
+  const isAsProbed = hasState(path, state.type === 'file' ? { ...state, sha256: hash('sha256', before) } : state);
+  // An edit that is not idempotent fails after its write, so no other may follow it.
+  if (!editContent({ ...state, content }, desired).after.equals(content)) return { isAsProbed };
+
+  const { mode, create } = desired;
+  if (state.type === 'file') {
+    return {
+      isAsProbed,
+      isAsPrivate: hasPrivacy(path, state),
+      command: { script: atomicRewriteScript(path, { content, before, mode }), stdin: content },
+      isConverged: mode === undefined ? undefined : hasOwnership(path, { mode }),
+      after: { ...state, content, mode: mode ?? state.mode },
+    };
+  }
+
+  if (create === undefined) return { isAsProbed };
+  return {
+    isAsProbed,
+    command: { script: atomicWriteScript(path, { ...newFileOwners, content, mode: create }), stdin: content },
+    isConverged: hasOwnership(path, { mode: create }),
+  };
+}
+
+const newFileOwners = { owner: 'root', group: 'root' };
 
 function encodingError(path: string, state: TextState, part: PartEdit): KonvergeError | undefined {
   const { problem, text = '' } = readText(state.content ?? Buffer.alloc(0));
@@ -221,7 +264,7 @@ export async function applyEdit(host: Writer, path: string, desired: Edit, state
       fix: 'install the package that provides it first, or create it with file()',
     });
   }
-  return atomicWrite(host, path, { content, mode: desired.create, owner: 'root', group: 'root', validate });
+  return atomicWrite(host, path, { ...newFileOwners, content, mode: desired.create, validate });
 }
 
 /** Reads a file and writes it if the edit changes it. Use it in an `apply` that does more than edit the file. */

@@ -7,13 +7,14 @@ import { isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
-import { type Script, sh } from '../../script/sh.ts';
 import { withBatchedWrite } from '../batched-write.ts';
 import type { Change, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { initialFileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { withAccessNotes } from './access-notes.ts';
+import { hasPrivacy, hasState } from './as-probed.ts';
 import {
   atomicWrite,
   atomicWriteScript,
@@ -22,6 +23,7 @@ import {
   checkValidator,
   contentToBuffer,
   setOwnership,
+  setOwnershipScript,
   type Validator,
 } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
@@ -133,10 +135,11 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       return [{ path: target, type: 'file', ...desired, content: digest, text }];
     }),
   };
-  return allowBatching(resource, { target, options, desired, content, keepsContent });
+  withExistence(resource, ({ type }) => type !== 'absent');
+  return allowBatching(resource, { target, options, desired, content, shown, keepsContent });
 }
 
-interface FileWrite extends Pick<DesiredContent, 'content'> {
+interface FileWrite extends Pick<DesiredContent, 'content' | 'shown'> {
   readonly target: string;
   readonly options: CommonFileOptions;
   readonly desired: Ownership;
@@ -145,28 +148,27 @@ interface FileWrite extends Pick<DesiredContent, 'content'> {
 
 function allowBatching(
   resource: Resource<FileState>,
-  { target, options, desired, content, keepsContent }: FileWrite,
+  { target, options, desired, content, shown, keepsContent }: FileWrite,
 ): Resource<FileState> {
   // A validator may read other files, and take any time.
   if (isByteStream(content) || options.validate !== undefined) return resource;
-  return withBatchedWrite(resource, (state, prior) => {
-    if (state.type !== 'absent' && state.type !== 'file') return undefined;
-    const checks = {
-      isAsProbed: hasState(target, state),
-      isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
-    };
-    if (keepsContent(state)) return checks;
-    const write = atomicWriteScript(target, { ...options, ...desired, content });
-    return { ...checks, command: { script: write, stdin: contentToBuffer(content) } };
-  });
-}
 
-/** The script is never shown, and the checksum is no argument of a program. */
-function hasState(path: string, state: FileState): Script {
-  if (state.type !== 'file') return sh`[ ! -h ${path} ] && [ ! -e ${path} ]`;
-  return sh`[ ! -h ${path} ] && [ -f ${path} ] || exit
-case $(sha256sum <${path}) in ${state.sha256 ?? 'unknown'}*) ;; *) exit 1 ;; esac
-${hasOwnership(path, { mode: state.mode, owner: state.uid, group: state.gid })}`;
+  return withBatchedWrite(resource, {
+    path: target,
+    describe(state, prior) {
+      if (state.type !== 'absent' && state.type !== 'file') return undefined;
+
+      const checks = {
+        isAsProbed: hasState(target, state),
+        isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
+      };
+      if (keepsContent(state)) return { ...checks, command: { script: setOwnershipScript(target, desired, state) } };
+
+      const script = atomicWriteScript(target, { ...options, ...desired, content });
+      const isAsPrivate = shown && hasPrivacy(target, state);
+      return { ...checks, isAsPrivate, command: { script, stdin: contentToBuffer(content) } };
+    },
+  });
 }
 
 interface DesiredContent {

@@ -1,5 +1,6 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
+import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type Note, notesFrom, notesOf, withId } from '../note-ids.ts';
@@ -90,11 +91,10 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
       listIniNotes(textOf(state), edit).map((note) => `ini ${path}: ${note}`),
     ),
   ];
-  return {
-    ...resource,
+  return extendBatchable(resource, {
     probe: { ...resource.probe, ...notesFrom(notes) },
     refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, withIniValues(textOf(state), edit)),
-  };
+  });
 }
 
 /** The message quotes no line, because the file may hold secrets. */
@@ -137,7 +137,9 @@ export function iniSectionAbsent(
     touchesOtherValues: true,
     replacesLines: true,
   });
-  return { ...resource, refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, edit(textOf(state))) };
+  return extendBatchable(resource, {
+    refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, edit(textOf(state))),
+  });
 }
 
 function checkContinuation(path: string, continuation: string | undefined): void {

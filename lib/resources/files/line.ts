@@ -2,6 +2,7 @@ import { hash } from 'node:crypto';
 import { formatCount } from '../../core/count.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { reportMistake } from '../../core/mistakes.ts';
+import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { isContinued, listContextNotes } from './line-context.ts';
@@ -91,8 +92,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     const index = lines.findIndex((current) => current.body === body);
     return index === -1 ? [] : listContextNotes(path, lines, index, index).map((note) => `line ${path}: ${note}`);
   };
-  return {
-    ...resource,
+  return extendBatchable(resource, {
     probe: { ...resource.probe, notes },
     diff(state, ...rest) {
       const removed = listReplaced(linesOf(state), body, options).length - 1;
@@ -107,7 +107,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
       if (error === undefined && options.replace === undefined) reportOtherKeys(path, lines, body, options);
       return error;
     },
-  };
+  });
 }
 
 const isActive = (body: string): boolean => !/^\s*(?:[#;]|\/\/|$)/.test(body);

@@ -1,11 +1,14 @@
 import { randomBytes } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { kindWithTraits } from '../traits.ts';
+import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
@@ -26,7 +29,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
     throw badInput(`symlink ${path}: ${JSON.stringify(target)} is not a valid target`, {
       fix: 'use a non-empty path on one line',
     });
-  return {
+  const resource: Resource<PathState> = {
     ...kindWithTraits('symlink', { paths: 'write', probesPath: true }),
     id: path,
     needsRoot: () => toRemove(linkPath),
@@ -37,20 +40,33 @@ export function symlink(path: string, target: string): Resource<PathState> {
       return state.target === target ? [] : [{ path: 'target', from: state.target, to: target }];
     },
     async apply(host) {
-      const prefix = `./${baseName(tempPathPrefix(linkPath))}`;
-      const script = sh`${defineSafePath()}
-${enterParentOf(linkPath)}
-t=${`${prefix}.${randomBytes(6).toString('hex')}`}
-if [ -d "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
-rm -f ${prefix}.*
-trap 'rm -f "$t"' EXIT
-ln -sT -- ${target} "$t" && mv -fT "$t" "./$name" || exit 71`;
+      const script = applyScript(linkPath, target);
       await runWithExitCodes(host, script, exitCodeErrors(linkPath), { what: `link ${linkPath}` });
     },
     evidence: withClaims(evidenceOf(['symlink', linkPath, target], [linkPath]), () => [
       { path: linkPath, type: 'symlink', content: target },
     ]),
   };
+  withExistence(resource, ({ type }) => type !== 'absent');
+  return withBatchedWrite(resource, {
+    path: linkPath,
+    redirects: true,
+    describe: (state) => ({
+      isAsProbed: hasState(linkPath, state),
+      command: { script: applyScript(linkPath, target) },
+    }),
+  });
+}
+
+function applyScript(path: string, target: string): Script {
+  const prefix = `./${baseName(tempPathPrefix(path))}`;
+  return sh`${defineSafePath()}
+${enterParentOf(path)}
+t=${`${prefix}.${randomBytes(6).toString('hex')}`}
+if [ -d "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
+rm -f ${prefix}.*
+trap 'rm -f "$t"' EXIT
+ln -sT -- ${target} "$t" && mv -fT "$t" "./$name" || exit 71`;
 }
 
 const exitCodeErrors = (path: string): ExitCodeErrors => ({

@@ -6,6 +6,7 @@ import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.t
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { serviceSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import type { ConditionState } from '../unless.ts';
@@ -122,8 +123,13 @@ export function serviceWithReload(
     watches: listWatches(dependencies, validate !== undefined),
     manages: listSettings(id, desired),
   };
-  return self;
+  return withExistence(self, isInUse);
 }
+
+/** Whether there is anything to disable or to stop. */
+const isInUse = (state: ServiceState): boolean =>
+  state.load !== noManager &&
+  (planEnabled(state, { enabled: false }) !== undefined || planRunning(state, { running: false }) !== undefined);
 
 function withNotes(
   probe: Probe<ServiceState>,

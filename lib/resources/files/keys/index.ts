@@ -1,6 +1,7 @@
 import { badInput, refused } from '../../../core/errors.ts';
 import { isObject, isPlainMap, revealAll } from '../../../core/objects.ts';
 import { isSecret, reveal, type Secret } from '../../../core/secret.ts';
+import { extendBatchable } from '../../batched-write.ts';
 import type { Resource } from '../../contract.ts';
 import { evidenceOf } from '../../evidence.ts';
 import { editResource, type PartOptions, type TextState, textOf } from '../edit.ts';
@@ -81,13 +82,12 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
     touchesOtherValues: true,
     evidence: evidenceOf(plain, [absolutePath(kind, path)]),
   });
-  return {
-    ...resource,
+  return extendBatchable(resource, {
     refuse(state) {
       const { error } = edit(textOf(state));
       return resource.refuse?.(state) ?? (error && refused(`${path} ${error.message}`, { fix: error.fix }));
     },
-  };
+  });
 }
 
 interface Edited {

@@ -1,7 +1,7 @@
 // Compares HEAD with a git revision, in projects that have installed each package. The playbook has no Kubernetes and
 // changes nothing, except with --changes.
-// The hosts are servers of sshd on 127.0.0.1, so this needs root and an idle machine, but no lab.
-import { mkdtempSync, rmSync } from 'node:fs';
+// It needs root and an idle machine. The hosts are servers of sshd on 127.0.0.1; --changes resets one host of the lab.
+import { appendFileSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -9,7 +9,7 @@ import { prepareMachine, type Sshd, type SshdOptions, startSshd } from '../suppo
 import { median } from './comparison.ts';
 import { compareChanges } from './start/changes.ts';
 import { type Pair, print, printRatio, repeat, seconds } from './start/pairs.ts';
-import { type Installed, install, prepareAnsible, sshTrue, type Usage } from './start/programs.ts';
+import { type Installed, install, prepareAnsible, run, sshTrue, type Usage } from './start/programs.ts';
 import { ansiblePlaybook, createFiles, resourceCount } from './start/workload.ts';
 
 const { values } = parseArgs({
@@ -66,6 +66,32 @@ async function compareTsc({ ours, theirs }: Pair<Installed>): Promise<void> {
   }));
   print(`tsc in a new cluster project, median of ${times} runs`);
   printPairs('time', 's', pairs);
+}
+
+/** GNU time includes the compiler's CPU time, and reports the memory of the largest process. */
+async function prepareValidation(side: Installed): Promise<() => Promise<Usage>> {
+  const project = side.createProject();
+  await run(project, process.execPath, side.program, 'init', '.', '--plain');
+  return async () => {
+    appendFileSync(join(project, 'playbooks/site.ts'), '// edited\n');
+    await run(project, 'time', '-o', 'usage', '-f', '%U %S %M', process.execPath, side.program, 'site', '--validate');
+    const [user, system, kilobytes] = readFileSync(join(project, 'usage'), 'utf8').split(' ');
+    return { cpu: (Number(user) + Number(system)) * 1000, memory: Number(kilobytes) / 1024 };
+  };
+}
+
+async function compareValidation({ ours, theirs }: Pair<Installed>): Promise<void> {
+  const [validateOurs, validateTheirs] = [await prepareValidation(ours), await prepareValidation(theirs)];
+  const [, ...pairs] = await repeat(times + 1, async () => ({
+    theirs: await validateTheirs(),
+    ours: await validateOurs(),
+  }));
+  const select = (read: (usage: Usage) => number) =>
+    pairs.map((pair) => ({ ours: read(pair.ours), theirs: read(pair.theirs) }));
+  const [cpuSeconds, memory] = [select(({ cpu }) => cpu / 1000), select((usage) => usage.memory)];
+  print(`site --validate after an edit of the plain starter, median of ${times} runs`);
+  printPairs('CPU time', 's', cpuSeconds);
+  printPairs('memory', 'MB', memory);
 }
 
 /** The entries share one server and therefore one lock, so they run with --check. */
@@ -131,7 +157,7 @@ async function compareWithoutChanges(packages: Pair<Installed>): Promise<void> {
     const theirs = await seconds(prepareAnsible(hosts.ours, work, ansiblePlaybook(files), recap));
     printPairs('time', 's', [{ ours, theirs }], 'one run of ansible-playbook with pipelining');
   }
-  if (values.tsc) await compareTsc(packages);
+  if (values.tsc) await compareTsc(packages).then(() => compareValidation(packages));
   await compareControllers(packages, await startServer());
 }
 
@@ -139,8 +165,7 @@ try {
   createFiles(files);
   const options = { work, files };
   const packages = { ours: await install('HEAD', options), theirs: await install(against, options) };
-  if (values.changes)
-    await compareChanges(packages, await startServer(), { ...options, against, times, ansible: values.ansible });
+  if (values.changes) await compareChanges(packages, { work, against, times, ansible: values.ansible });
   else await compareWithoutChanges(packages);
 } finally {
   for (const server of servers) await server.remove();

@@ -42,8 +42,6 @@ process.on('exit', () => {
 
 export interface Installed {
   readonly program: string;
-  /** The project of `playbook`. */
-  readonly plain: string;
   /** Creates an empty project that has installed the package. */
   createProject(): string;
   /** Runs the playbook with one inventory entry for each of `hosts`, which may repeat a server. */
@@ -86,7 +84,6 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
   return {
     program,
-    plain,
     createProject,
     async playbook(hosts, ...args) {
       writeFileSync(join(plain, 'hosts.json'), JSON.stringify(Object.fromEntries(hosts.map(toEntry))));
@@ -104,7 +101,10 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   };
 }
 
-export function toEntry({ port, key: identity, knownHosts }: Sshd, i: number) {
+/** How to log in as root to a port of 127.0.0.1. */
+export type Login = Pick<Sshd, 'port' | 'key' | 'knownHosts'>;
+
+export function toEntry({ port, key: identity, knownHosts }: Login, i: number) {
   const address = `127.9.${Math.floor(i / 250)}.${(i % 250) + 1}`;
   return [`host${i}`, { address, ssh: { host: '127.0.0.1', user: 'root', port, identity, knownHosts } }] as const;
 }
@@ -119,12 +119,12 @@ export const sshTrue = (hosts: readonly Sshd[]): Promise<unknown> =>
 
 /** Returns a function that runs ansible-playbook with pipelining, and expects `recap` for each host. */
 export function prepareAnsible(
-  hosts: readonly Sshd[],
+  hosts: readonly Login[],
   work: string,
   playbook: string,
   recap: string,
+  { python = join(installAnsible(), 'python'), env: moreEnv = {} }: { python?: string; env?: NodeJS.ProcessEnv } = {},
 ): () => Promise<void> {
-  const python = join(installAnsible(), 'python');
   const entries = hosts.map(({ port, key, knownHosts }, i) => [
     `host${i}`,
     {
@@ -138,7 +138,7 @@ export function prepareAnsible(
   ]);
   writeFileSync(join(work, 'hosts.json'), JSON.stringify({ all: { hosts: Object.fromEntries(entries) } }));
   writeFileSync(join(work, 'site.yml'), playbook);
-  const env = { ANSIBLE_PIPELINING: 'true', ANSIBLE_HOME: work, ANSIBLE_REMOTE_TEMP: join(work, 'remote') };
+  const env = { ANSIBLE_PIPELINING: 'true', ANSIBLE_HOME: work, ANSIBLE_REMOTE_TEMP: join(work, 'remote'), ...moreEnv };
   return async () => {
     const output = await runAnsible('ansible-playbook', ['-i', 'hosts.json', 'site.yml'], { cwd: work, env });
     if (output.match(new RegExp(recap, 'g'))?.length !== hosts.length)

@@ -1,14 +1,12 @@
 // Compares the runs of an ordinary role over a slow link: the first, one after an edit of every file, and one without changes.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { recapRow } from '../../e2e/site.ts';
-import { cacheDir } from '../../lab/layout.ts';
-import { installAnsible } from '../../support/ansible.ts';
 import { median } from '../comparison.ts';
 import { type Pair, print, printRatio, repeat, seconds } from './pairs.ts';
-import { type Installed, prepareAnsible, run, toEntry } from './programs.ts';
+import { type AnsibleOptions, type Installed, prepareAnsible, run, toEntry } from './programs.ts';
 import { roundTripMs, startWebHost, type WebHost } from './web-host.ts';
 import { changeCounts, prepareAnsibleRelease, resourceCount, writeRelease, writeRole } from './web-role.ts';
 
@@ -60,20 +58,29 @@ async function prepareKonverge(side: Installed, host: WebHost): Promise<() => Pr
   };
 }
 
-const mitogenVersion = '0.3.54';
+/** Mitogen supports only some versions of ansible-core, so both are those of this machine's Debian. */
+const mitogenPackages = [
+  'ansible-core',
+  'ansible-mitogen',
+  ...['mitogen', 'jinja2', 'markupsafe', 'yaml', 'packaging', 'resolvelib'].map((name) => `python3-${name}`),
+];
 
-/** Installs Mitogen from PyPI if it is missing, and returns the variables with which Ansible uses it. */
-function installMitogen(): NodeJS.ProcessEnv {
-  const folder = join(cacheDir, `mitogen-${mitogenVersion}`);
-  const plugins = join(folder, 'ansible_mitogen/plugins/strategy');
-  const install = ['-m', 'pip', 'install', '--quiet', '--target', folder, `mitogen==${mitogenVersion}`];
-  if (!existsSync(plugins)) execFileSync(join(installAnsible(), 'python'), install);
-  return { ANSIBLE_STRATEGY_PLUGINS: plugins, ANSIBLE_STRATEGY: 'mitogen_linear' };
+/** Unpacks the packages into the folder, and returns the options with which Ansible uses Mitogen. */
+function unpackMitogen(folder: string): AnsibleOptions {
+  const unpack = 'apt-get -qq download "$@"; for deb in *.deb; do dpkg -x "$deb" .; done';
+  execFileSync('sh', ['-ec', unpack, 'sh', ...mitogenPackages], { cwd: folder, stdio: 'pipe' });
+  const modules = join(folder, 'usr/lib/python3/dist-packages');
+  const plugins = join(modules, 'ansible_mitogen/plugins/strategy');
+  return {
+    program: join(folder, 'usr/bin/ansible-playbook'),
+    env: { PYTHONPATH: modules, ANSIBLE_STRATEGY_PLUGINS: plugins, ANSIBLE_STRATEGY: 'mitogen_linear' },
+  };
 }
 
 /** Each run with changes is made once. `ours` has HEAD's medians. */
 async function compareWithAnsible(host: WebHost, work: string, ours: readonly Figures[]): Promise<void> {
-  for (const [variant, env] of Object.entries({ pipelining: {}, Mitogen: installMitogen() })) {
+  const variants = { pipelining: {}, Mitogen: unpackMitogen(work) };
+  for (const [variant, options] of Object.entries(variants)) {
     const folder = mkdtempSync(join(work, 'a'));
     host.undo();
     for (const [i, { title, release, changes }] of runs.entries()) {
@@ -81,7 +88,10 @@ async function compareWithAnsible(host: WebHost, work: string, ours: readonly Fi
       if (changes === 0 || figures === undefined) continue;
 
       const playbook = prepareAnsibleRelease(folder, release);
-      const start = prepareAnsible([host.login], folder, playbook, `changed=${changes} `, { python: 'python3', env });
+      const start = prepareAnsible([host.login], folder, playbook, `changed=${changes} `, {
+        python: 'python3',
+        ...options,
+      });
       let time = 0;
       const processes = await host.countProcesses(async () => (time = await seconds(start)));
       print(`${title}, one run of ansible-playbook with ${variant}`);

@@ -13,7 +13,7 @@ import {
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
-import { installAnsible, runAnsible } from '../../support/ansible.ts';
+import { ansibleEnvironment, installAnsible } from '../../support/ansible.ts';
 import { installIn } from '../../support/install-package.ts';
 import type { Sshd } from '../../support/sshd.ts';
 import { checkOut, root } from '../comparison.ts';
@@ -117,14 +117,23 @@ export const sshTrue = (hosts: readonly Sshd[]): Promise<unknown> =>
     ),
   );
 
+export interface AnsibleOptions {
+  /** Another ansible-playbook than that of the tests. */
+  readonly program?: string;
+  /** The interpreter on the hosts. */
+  readonly python?: string;
+  readonly env?: NodeJS.ProcessEnv;
+}
+
 /** Returns a function that runs ansible-playbook with pipelining, and expects `recap` for each host. */
 export function prepareAnsible(
   hosts: readonly Login[],
   work: string,
   playbook: string,
   recap: string,
-  { python = join(installAnsible(), 'python'), env: moreEnv = {} }: { python?: string; env?: NodeJS.ProcessEnv } = {},
+  options: AnsibleOptions = {},
 ): () => Promise<void> {
+  const { program = join(installAnsible(), 'ansible-playbook'), python = join(installAnsible(), 'python') } = options;
   const entries = hosts.map(({ port, key, knownHosts }, i) => [
     `host${i}`,
     {
@@ -138,9 +147,17 @@ export function prepareAnsible(
   ]);
   writeFileSync(join(work, 'hosts.json'), JSON.stringify({ all: { hosts: Object.fromEntries(entries) } }));
   writeFileSync(join(work, 'site.yml'), playbook);
-  const env = { ANSIBLE_PIPELINING: 'true', ANSIBLE_HOME: work, ANSIBLE_REMOTE_TEMP: join(work, 'remote'), ...moreEnv };
+  const env = {
+    ANSIBLE_PIPELINING: 'true',
+    ANSIBLE_HOME: work,
+    ANSIBLE_REMOTE_TEMP: join(work, 'remote'),
+    ...options.env,
+  };
   return async () => {
-    const output = await runAnsible('ansible-playbook', ['-i', 'hosts.json', 'site.yml'], { cwd: work, env });
+    const { stdout: output } = await promisify(execFile)(program, ['-i', 'hosts.json', 'site.yml'], {
+      cwd: work,
+      env: { ...process.env, ...ansibleEnvironment(), ...env },
+    });
     if (output.match(new RegExp(recap, 'g'))?.length !== hosts.length)
       throw new Error(`expected ${recap}:\n${output.slice(-2000)}`);
   };

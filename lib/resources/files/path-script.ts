@@ -17,7 +17,7 @@ export interface PathQuery {
   readonly follow?: boolean;
   /** Prints the sha256sum(1) line of a regular file. */
   readonly checksum?: boolean;
-  /** With `checksum`: also prints `content` and the content of a small file that has another sha256. */
+  /** With `checksum`, instead of `extra`: also prints `content` and the content of a small file that has another sha256. */
   readonly expected?: string | undefined;
   /** Prints `directory HEX_MODE` for each one above a regular file, and `content`, before the checksum and `extra`. */
   readonly directories?: boolean;
@@ -110,21 +110,27 @@ const inspectAllOnce = memoize(inspectAll, (queries) => queries.map(toKey).join(
 
 function inspectAll(queries: readonly PathQuery[]): Script {
   const scripts = queries.map((query) => {
-    const { path, checksum = false, expected = '', extra } = query;
-    const readListed =
-      extra === undefined
-        ? sh``
-        : sh`[ ! -f "$p" ] || ( ${extra}
-) || exit`;
+    const { path, checksum = false } = query;
     return sh`${runBefore(query)}
 printf %s "$marker"
-if listed ${path} ${checksum ? `${expected}  ` : ''} ${readsOnlyEntry(query) ? ['link'] : []}; then printf %s "$marker"; ${readListed}
+if listed ${path} ${checksum ? 'sum' : ''} ${readsOnlyEntry(query) ? ['link'] : []}; then printf %s "$marker"; ${readListed(query)}
 else ( ${inspect(query)}
 ) || exit; printf %s "$marker"; fi
 printf %s "$marker"`;
   });
   return lines(defineInspect(), printTables(queries), ...scripts);
 }
+
+/** Prints what the tables lack about a listed file. */
+function readListed(query: PathQuery): Script {
+  if (printsChangedContent(query)) return sh`[ ! -f "$p" ] || print_if_changed ${query.expected ?? ''} || exit`;
+  if (query.extra === undefined) return sh``;
+  return sh`[ ! -f "$p" ] || ( ${query.extra}
+) || exit`;
+}
+
+const printsChangedContent = ({ checksum, expected }: PathQuery): boolean =>
+  checksum === true && expected !== undefined;
 
 /** Whether the query neither follows a link nor opens a file. */
 const readsOnlyEntry = ({ follow, checksum, extra }: PathQuery): boolean =>
@@ -144,7 +150,7 @@ function withAncestors(path: string): readonly string[] {
   return paths;
 }
 
-/** `parts` holds the three tables, then for each query the output of `before`, of `inspect` and of a listed `extra`. */
+/** `parts` holds the three tables, then for each query the output of `before`, of `inspect` and of `readListed`. */
 function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]): ReturnType<ProbeBatch['answers']> {
   if (parts.length !== 3 * queries.length + 4) return undefined;
   const stats = parseTable(parts[0], '//');
@@ -162,9 +168,10 @@ function assembleAnswers(queries: readonly PathQuery[], parts: readonly string[]
     return sum === undefined || sum.startsWith('\\') ? undefined : `${head}${sum}  -\n`;
   };
   return queries.map((query, i) => {
-    const [before = '', inspected = '', extra = ''] = parts.slice(3 * i + 3, 3 * i + 6);
+    const [before = '', inspected = '', read = ''] = parts.slice(3 * i + 3, 3 * i + 6);
     const state = inspected === '' ? fromTables(query) : inspected;
-    return state === undefined ? undefined : Buffer.from(before + state + extra, 'latin1');
+    const isTooLarge = printsChangedContent(query) && read.length > 'content\n'.length + maxDiffBytes;
+    return state === undefined ? undefined : Buffer.from(before + state + (isTooLarge ? '' : read), 'latin1');
   });
 }
 

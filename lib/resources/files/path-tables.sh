@@ -53,10 +53,9 @@ print_targets() {
   fi
 }
 
-# listed PATH SUM_PREFIX [link]
-# Sets `p` to the path, and succeeds if the tables say enough about it. SUM_PREFIX is empty if no checksum is needed, and
-# otherwise what must precede the path in `sums`: the expected checksum, if there is one, and two spaces. `link` says
-# that `print_targets` has got the path.
+# listed PATH SUM [link]
+# Sets `p` to the path, and succeeds if the tables say enough about it. SUM is empty if no checksum is needed. `link`
+# says that `print_targets` has got the path.
 listed() {
   p=$1
   has_private_parents "$p" || return
@@ -71,7 +70,15 @@ listed() {
 
   # A regular file may also need one in `sums`.
   [ "$2" ] && [ -f "$p" ] || return 0
-  case $sums in *"$2$p$nl"*) ;; *) return 1 ;; esac
+  case $sums in *"  $p$nl"*) ;; *) return 1 ;; esac
+}
+
+# print_if_changed EXPECTED
+# Prints `content` and the listed file `$p`, unless it has that checksum. One byte beyond the limit shows that it is too large.
+print_if_changed() {
+  case $sums in *"$1  $p$nl"*) return ;; esac
+  echo content
+  head -c $((max_diff_bytes + 1)) "$p"
 }
 
 # has_private_parents PATH

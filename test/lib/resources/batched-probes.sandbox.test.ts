@@ -8,6 +8,7 @@ import { absent } from '../../../lib/resources/files/absent.ts';
 import { download } from '../../../lib/resources/files/download.ts';
 import { file } from '../../../lib/resources/files/file.ts';
 import { line } from '../../../lib/resources/files/line.ts';
+import { maxDiffBytes } from '../../../lib/resources/files/path-script.ts';
 import { pkg } from '../../../lib/resources/packages/package.ts';
 import { pkgAbsent } from '../../../lib/resources/packages/package-absent.ts';
 import { service } from '../../../lib/resources/services/service.ts';
@@ -59,9 +60,22 @@ test.each(shells)('batched path probes match individual ones under %s', async (s
   await runOn(
     'dash',
     sh`cd ${dir} && mkdir folder && mkfifo pipe && ln -s same link && ln -s nowhere broken && chmod 2750 folder
-printf same >same; printf same >'a  name // of it\'; printf 'other\n\n' >other; cp other bytes; printf '\377\0' >>bytes; chown 7:8 other`,
+printf same >same; printf same >'a  name // of it\'; printf 'other\n\n' >other; cp other bytes; printf '\377\0' >>bytes; chown 7:8 other
+head -c ${maxDiffBytes} /dev/zero >largest; head -c ${maxDiffBytes + 1} /dev/zero >too-large`,
   );
-  const names = ['same', 'a  name // of it\\', 'other', 'bytes', 'missing', 'link', 'broken', 'folder', 'pipe'];
+  const names = [
+    'same',
+    'a  name // of it\\',
+    'other',
+    'bytes',
+    'largest',
+    'too-large',
+    'missing',
+    'link',
+    'broken',
+    'folder',
+    'pipe',
+  ];
   const files = names.flatMap((name) => [
     file(pathTo(name), { content: 'same' }),
     file(pathTo(name), { content: secret('same') }),

@@ -44,6 +44,8 @@ export interface SessionResult extends CommandResult {
 export interface SequenceStep {
   readonly script: Script;
   readonly stdin?: Buffer;
+  /** Runs without a subshell, which saves a process. It must not change the directory. After an `exit`, it has no result. */
+  readonly isCheck?: boolean;
 }
 
 export interface SequenceResults {

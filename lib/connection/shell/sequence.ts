@@ -14,10 +14,7 @@ interface Sequence {
 /** Joins steps into one script, which ends after the first that fails. */
 export function buildSequence(steps: readonly SequenceStep[]): Sequence {
   const marker = createMarker();
-  const commands = steps.map(({ script, stdin }) => {
-    const input = stdin === undefined ? ({ kind: 'none' } as const) : ({ kind: 'inline', bytes: stdin } as const);
-    return `${inSubshell(marker, script.text, input)}\nkonverge_end_step $?`;
-  });
+  const commands = steps.map((step) => `${buildStep(marker, step)}\nkonverge_end_step $?`);
   const endStep = `konverge_end_step() { printf '${marker}%s${marker}' "$1"; [ "$1" = 0 ] || exit 0; }`;
   return {
     script: verbatimScript(['exec 2>&1', endStep, ...commands].join('\n')),
@@ -26,4 +23,9 @@ export function buildSequence(steps: readonly SequenceStep[]): Sequence {
         ([, output = '', code]) => ({ code: Number(code), stdout: Buffer.alloc(0), stderr: Buffer.from(output), ms }),
       ),
   };
+}
+
+function buildStep(marker: string, { script, stdin, isCheck = false }: SequenceStep): string {
+  if (isCheck) return script.text;
+  return inSubshell(marker, script.text, stdin === undefined ? { kind: 'none' } : { kind: 'inline', bytes: stdin });
 }

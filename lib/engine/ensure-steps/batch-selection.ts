@@ -70,7 +70,7 @@ export function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
 
     const stamp = notifies(call, { resource, state }) ? touchStamp(resource) : undefined;
     const command = { ...write.command, script: lines(stamp ?? sh``, write.command.script) };
-    const steps = [...checks.map(toStep), command, ...(write.isConverged ? [toStep(write.isConverged)] : [])];
+    const steps = [...checks.map(toCheck), command, ...(write.isConverged ? [toCheck(write.isConverged)] : [])];
     writes.push({ item, command, steps, states });
     if (write.after !== undefined) predicted.set(resource.probe.script.text, write.after);
     checks = [];
@@ -79,7 +79,7 @@ export function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
   return writes;
 }
 
-const toStep = (script: Script): SequenceStep => ({ script });
+const toCheck = (script: Script): SequenceStep => ({ script, isCheck: true });
 
 /** Returns undefined if the item cannot follow the earlier writes. One that is up to date has no command. */
 function describeWrite(

@@ -84,9 +84,10 @@ export class HostRecord {
   async #findAdditions(items: readonly Item[], declarer: Declarer): Promise<readonly ProbedEntry[]> {
     const known: ProbedEntry[] = [];
     const toProbe: Entry[] = [];
-    for (const { resource, state, isOutdated } of items) {
-      const exists = isOutdated === true ? undefined : subjectExists(resource, state);
-      if (exists !== undefined) this.#reopenOrigin(resource);
+    for (const [i, { resource, state, isOutdated = false }] of items.entries()) {
+      const exists = isOutdated ? undefined : subjectExists(resource, state);
+      // The first item is applied without a check of its state, so an outdated one is worth a probe.
+      if (exists !== undefined || (i === 0 && isOutdated)) this.#reopenOrigin(resource);
 
       for (const entry of this.declarations.listAdditions(resource, declarer)) {
         if (exists === undefined) toProbe.push(entry);

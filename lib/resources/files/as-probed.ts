@@ -24,8 +24,7 @@ export function hasState(path: string, state: FileState): Script {
 export function hasPrivacy(path: string, state: FileState): Script | undefined {
   if (state.type !== 'file' || !mayBeInPrivateDirectory(path)) return undefined;
   // Other users cannot enter a directory with an even mode.
-  return sh`cd -P ${parentDir(path)} || exit
-modes=$(${printDirectories})
+  return sh`modes=$(cd -P ${parentDir(path)} || exit; ${printDirectories}) || exit
 case $modes in *[02468ace]${'\n'}*) private=true ;; *) private=false ;; esac
 [ "$private" = ${String(state.isInPrivateDirectory === true)} ]`;
 }

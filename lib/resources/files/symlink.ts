@@ -12,7 +12,7 @@ import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
 import { type PathState, pathProbe, typeChange } from './path-probe.ts';
 import { absolutePath, baseName, parentDir, tempPathPrefix } from './paths.ts';
-import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
+import { defineSafePath, defineTempFiles, enterParentOf, safePathErrors } from './safe-path.ts';
 
 /**
  * Atomically creates a symlink to `target`, which need not exist. A regular file at the path is replaced and a
@@ -59,14 +59,15 @@ export function symlink(path: string, target: string): Resource<PathState> {
 }
 
 function applyScript(path: string, target: string): Script {
-  const prefix = `./${baseName(tempPathPrefix(path))}`;
+  const prefix = baseName(tempPathPrefix(path));
   return sh`${defineSafePath()}
+${defineTempFiles()}
 ${enterParentOf(path)}
-t=${`${prefix}.${randomBytes(6).toString('hex')}`}
+temp=${`${prefix}.${randomBytes(6).toString('hex')}`}
 if [ -d "./$name" ] && [ ! -h "./$name" ]; then exit 69; fi
-rm -f ${prefix}.*
-trap 'rm -f "$t"' EXIT
-ln -sT -- ${target} "$t" && mv -fT "$t" "./$name" || exit 71`;
+remove_temp ${prefix}.*
+trap 'remove_temp "$temp"' EXIT
+ln -sT -- ${target} "./$temp" && mv -fT "./$temp" "./$name" || exit 71`;
 }
 
 const exitCodeErrors = (path: string): ExitCodeErrors => ({

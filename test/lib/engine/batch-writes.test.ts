@@ -1,10 +1,27 @@
 import { execFileSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { connectLocal, type Session } from '../../../lib/connection/index.ts';
 import { asKonvergeError, connectionLost, interrupted, refused } from '../../../lib/core/errors.ts';
 import { type EnsureContext, ensureAll } from '../../../lib/engine/ensure.ts';
-import { type AnyResource, command, file, lines, onChange, sh } from '../../../lib/index.ts';
+import {
+  type AnyResource,
+  absent,
+  block,
+  command,
+  directory,
+  edit,
+  file,
+  ini,
+  jsonKeys,
+  line,
+  lines,
+  onChange,
+  secret,
+  sh,
+  symlink,
+} from '../../../lib/index.ts';
 import { restorablePaths, restoreFiles } from '../../../lib/resources/handlers/rollback.ts';
 import { rootStateDir, statePath } from '../../../lib/script/state-dir.ts';
 import { createChangeHistory } from '../../../lib/state/rollback.ts';
@@ -46,21 +63,40 @@ async function ensure(session: Session, resources: readonly AnyResource[], more:
     const withoutDuration = message.replace(/(\(exit \d+), [^)]*/, '$1');
     log.push({ code, message: withoutDuration, said: details.said, touched: details.touched, place: details.place });
   });
-  return log;
+  return JSON.parse(JSON.stringify(log).replaceAll(/\.konverge\.\w+/g, '.konverge.RANDOM'));
 }
 
 const listTree = (dir: string): string =>
-  execFileSync('sh', ['-c', "{ find . -printf '%p %y %m\\n'; grep -r '' .; } | sort"], { cwd: dir, encoding: 'utf8' });
+  execFileSync('sh', ['-c', "{ find . -printf '%p %y %m %l\\n'; grep -r '' .; } | sort"], {
+    cwd: dir,
+    encoding: 'utf8',
+  });
+
+/** Other users can enter it, so the diffs of its files are shown. */
+async function createPublicDir(): Promise<string> {
+  const dir = await tempDir();
+  chmodSync(dir, 0o755);
+  return dir;
+}
 
 /** `alias/x` and `real/x` are one file. */
 const prepare = (dir: string) =>
   local.run([
     sh`cd ${dir} && rm -rf ./* && umask 022 && mkdir real && ln -s real alias && ln -s old link
-printf one >old; printf one >same; [ ! "$KONVERGE_USER_STATE" ] || rm -rf "$KONVERGE_USER_STATE"/*`,
+printf one >old; printf one >same; printf one >real/old; [ ! "$KONVERGE_USER_STATE" ] || rm -rf "$KONVERGE_USER_STATE"/*`,
   ]);
 
+const edits = ['line', 'replaced line', 'block', 'ini', 'json', 'repeating edit'] as const;
 const entry = fc.record({
-  name: fc.constantFrom('a', 'b', 'c', 'd', "it's", 'a/below', 'old', 'same', 'link', 'real/x', 'alias/x'),
+  kind: fc.oneof(
+    { weight: 3, arbitrary: fc.constant('file') },
+    { weight: 3, arbitrary: fc.constantFrom('directory', 'symlink', 'absent') },
+    { weight: 2, arbitrary: fc.constantFrom(...edits) },
+  ),
+  name: fc.oneof(
+    fc.constantFrom('a', 'b', 'c', 'd', "it's", 'a/below'),
+    fc.constantFrom('old', 'old', 'same', 'link', 'real', 'alias', 'real/x', 'alias/x', 'real/old', 'alias/old'),
+  ),
   content: fc.constantFrom('one', 'two\n', ''),
   mode: fc.constantFrom(0o644, 0o644, 0o600),
   variant: fc.oneof(
@@ -71,18 +107,33 @@ const entry = fc.record({
 });
 type Entry = typeof entry extends fc.Arbitrary<infer T> ? T : never;
 
-function declare(dir: string, { name, content, mode, variant }: Entry): readonly AnyResource[] {
-  const resource = file(`${dir}/${name}`, {
-    ...currentOwner,
-    content,
-    mode,
-    replace: variant !== 'initial',
-    ...(variant === 'unknown owner' && { owner: 'no-such-user' }),
-    ...(variant === 'rejected' && { validate: () => sh`false` }),
-  });
+function create(path: string, { kind, content, mode, variant }: Entry): AnyResource {
+  const owners = { ...currentOwner, ...(variant === 'unknown owner' && { owner: 'no-such-user' }) };
+  const validation = variant === 'rejected' ? { validate: () => sh`false` } : {};
+  const part = { ...validation, create: variant !== 'initial', ...(mode === 0o600 && { mode }) };
+  const value = content.trim() || 'none';
+  const factories = {
+    file: () => file(path, { ...owners, ...validation, content, mode, replace: variant !== 'initial' }),
+    directory: () => directory(path, { ...owners, mode: mode === 0o600 ? 0o700 : 0o755 }),
+    symlink: () => symlink(path, { one: 'old', two: 'real' }[value] ?? 'missing'),
+    absent: () => absent(path, { recursive: true }),
+    line: () => line(path, { ...part, line: value }),
+    'replaced line': () => line(path, { ...part, line: `key ${value}`, match: /^key / }),
+    block: () => block(path, { ...part, name: value, content }),
+    ini: () => ini(path, { ...part, section: 'main', values: { [value]: 'on' } }),
+    json: () => jsonKeys(path, { ...part, values: { [value]: true } }),
+    'repeating edit': () => edit(path, { name: 'longer', each: (text) => `${text}!` }),
+  };
+  return factories[kind]();
+}
+
+function declare(dir: string, given: Entry): readonly AnyResource[] {
+  const { name, variant } = given;
+  const resource = create(`${dir}/${name}`, given);
   if (variant === 'watched') return [resource, onChange(name, { of: [resource], run: sh`ls ${dir} >>${dir}/handled` })];
   if (variant !== 'after chmod') return [resource];
-  return [command(name, { run: sh`chmod 640 ${dir}/same; : >${dir}/b`, unless: sh`[ -e ${dir}/b ]` }), resource];
+  const run = sh`chmod 640 ${dir}/same; chmod 700 ${dir}/real; : >${dir}/b`;
+  return [command(name, { run, unless: sh`[ -e ${dir}/b ]` }), resource];
 }
 
 /** A stub of a `service` whose `validate` fails. It saves and restores the files with the code of the real one. */
@@ -101,12 +152,17 @@ function withPlan(dir: string, entries: readonly Entry[]): Partial<EnsureContext
   return {
     changeHistory: createChangeHistory(),
     assertPlanned({ id }, isRollback) {
-      if (!remaining.delete(id) && !isRollback) throw refused(`${id} is not in the plan`);
+      if (!remaining.delete(id.replace(/: .*/, '')) && !isRollback) throw refused(`${id} is not in the plan`);
     },
   };
 }
 
-const plain = (name: Entry['name']): Entry => ({ name, content: 'one', mode: 0o644, variant: 'plain' });
+const plain = (name: Entry['name']): Entry => ({ kind: 'file', name, content: 'one', mode: 0o644, variant: 'plain' });
+const of = (kind: Entry['kind'], name: Entry['name'], more: Partial<Entry> = {}): Entry => ({
+  ...edited(name),
+  kind,
+  ...more,
+});
 const edited = (name: Entry['name'], variant: Entry['variant'] = 'plain'): Entry => ({
   ...plain(name),
   content: 'two\n',
@@ -130,7 +186,7 @@ async function observe(session: Session, dir: string, entries: readonly Entry[],
 }
 
 test('batched writes give the events, errors, files, stamps and rollbacks of single writes, also with a plan', async () => {
-  const dir = await tempDir();
+  const dir = await createPublicDir();
   const examples: [Entry[], boolean][] = [
     [[plain('real/x'), plain('alias/x'), plain('c')], false],
     [[{ ...plain('a'), variant: 'after chmod' }, plain('same'), plain('c')], false],
@@ -138,11 +194,22 @@ test('batched writes give the events, errors, files, stamps and rollbacks of sin
     [[plain('a/below'), plain('a'), plain('c')], false],
     [[plain('a'), edited('same'), edited('old', 'rolled back'), edited('c', 'rolled back')], false],
     [[edited('old'), edited('same'), edited('c', 'unplanned')], true],
+    // A later write would undo an earlier one, or hide it from its probe.
+    [[plain('alias/x'), of('symlink', 'alias', { content: '' }), plain('c')], false],
+    [[edited('real/old'), of('absent', 'alias/old'), plain('c')], false],
+    [[of('replaced line', 'old'), of('replaced line', 'old', { content: 'one' }), plain('c')], false],
+    [[plain('a'), of('repeating edit', 'old'), plain('c')], false],
+    // An earlier write decides what a later resource finds, refuses or shows.
+    [[of('symlink', 'a'), plain('a/below'), of('absent', 'link'), of('directory', 'link')], false],
+    [[of('line', 'old'), of('block', 'old', { mode: 0o600 }), of('line', 'old'), of('ini', 'old')], false],
+    [[of('json', 'a'), of('json', 'a', { content: 'one' }), of('line', 'a'), of('json', 'a', { content: '' })], false],
+    [[plain('a'), of('directory', 'real', { mode: 0o600 }), plain('c'), edited('real/old')], false],
+    [[edited('a', 'after chmod'), of('line', 'real/old'), plain('c')], false],
   ];
   let savedTrips = 0;
   await fc.assert(
     fc.asyncProperty(
-      fc.uniqueArray(entry, { minLength: 3, maxLength: 7, selector: ({ name }) => name }),
+      fc.uniqueArray(entry, { minLength: 3, maxLength: 7, selector: ({ kind, name }) => `${kind} ${name}` }),
       fc.constantFrom(false, false, false, true),
       async (entries, hasPlan) => {
         const start = local.trips;
@@ -152,9 +219,41 @@ test('batched writes give the events, errors, files, stamps and rollbacks of sin
         savedTrips += local.trips - middle - (middle - start);
       },
     ),
-    { seed: 94, numRuns: 18, examples },
+    { seed: 94, numRuns: 24, examples },
   );
   expect(savedTrips).toBeGreaterThan(0);
+});
+
+test('directories, files, links, removals and the edits of one file share a round trip', async () => {
+  const dir = await tempDir();
+  await prepare(dir);
+  const entries = [
+    of('directory', 'a'),
+    plain('a/below'),
+    of('line', 'old'),
+    of('symlink', 'b'),
+    of('block', 'old', { content: '' }),
+    of('absent', 'real/old'),
+    of('ini', 'old'),
+    of('json', 'c'),
+    { ...plain('same'), mode: 0o600 },
+  ];
+  const before = local.trips;
+  const log = await ensure(
+    local,
+    entries.flatMap((each) => declare(dir, each)),
+  );
+  expect(log).toMatchObject(changedEvents(entries.length));
+  expect(local.trips - before).toBe(2);
+});
+
+test('an edit with the mask of a secret is not written in a batch', async () => {
+  const dir = await tempDir();
+  await prepare(dir);
+  const password = secret('batch-writes-password');
+  const leak = edit(`${dir}/old`, { name: 'leak', each: () => `${password}` });
+  expect((await ensure(local, [...newFiles(dir, 1), leak])).at(-1)).toMatchObject({ code: 'BadInput' });
+  expect(listTree(dir)).toContain('./old:one');
 });
 
 const newFiles = (dir: string, length: number) =>

@@ -5,6 +5,7 @@ import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { onTestFinished } from 'vitest';
+import { HostSession } from '../../../lib/connection/host-session.ts';
 import { connect, type Session } from '../../../lib/connection/index.ts';
 import { tasks } from '../../../lib/index.ts';
 import { lines, sh } from '../../../lib/script/sh.ts';
@@ -58,7 +59,13 @@ export async function runWithCut({ sshd, enter }, machine, body, { transport, cu
   const view = host('n1', '127.0.0.1');
   const hosts = realHosts([view], async () => ({
     host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
-    session: { host: 'n1', trips: 0, run, upload: session.upload.bind(session) },
+    session: {
+      host: 'n1',
+      trips: 0,
+      run,
+      runSequence: HostSession.prototype.runSequence,
+      upload: session.upload.bind(session),
+    },
     facts: fakeFacts(view, 'debian'),
   }));
   const error = await hosts.run(tasks('test', body), 'n1').then(

@@ -96,6 +96,18 @@ export const cases: Readonly<Record<string, Case>> = {
   fetch: { setup: withConf('a\n'), resource: (f) => k.fetch(conf, { to: `${f.folder}/${f.namespace}` }) },
   file: { resource: () => k.file(conf, { content: 'a\n' }) },
   'file: with streamed content': { resource: () => k.file(conf, { content: 'a'.repeat(1_000_000) }) },
+  'file: in a batch with other kinds': {
+    setup: () => sh`echo a >app.conf; : >old`,
+    resource: () => [
+      k.directory(`${work}/new`, { mode: 0o750 }),
+      k.file(`${work}/new/a`, { content: 'a\n' }),
+      k.line(conf, { line: 'b' }),
+      k.symlink(`${work}/link`, 'new/a'),
+      k.line(conf, { line: 'c' }),
+      k.absent(`${work}/old`),
+      k.file(`${work}/watched`, { content: 'a\n' }),
+    ],
+  },
   firewallRule: { needs: 'ufw', resource: () => k.firewallRule('8000/tcp') },
   firewallRuleAbsent: {
     needs: 'ufw',

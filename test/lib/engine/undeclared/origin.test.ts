@@ -1,7 +1,7 @@
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { absent, command, file, output, sh, symlink, tasks } from '../../../../lib/index.ts';
+import { absent, command, directory, file, output, sh, symlink, tasks } from '../../../../lib/index.ts';
 import type { Undeclared } from '../../../../lib/report/events.ts';
 import { formatRemovalLine } from '../../../../lib/report/undeclared.ts';
 import { currentOwner } from '../../../support/resource-harness.ts';
@@ -49,6 +49,35 @@ test('a file that an earlier resource of the call makes visible was found', asyn
   const link = symlink(path('link'), 'volume');
   await run([role('app', own('first'), link, own('link/data'), own('link/new'))]);
   expect(verdicts(await run([role('app', link)]))).toEqual({ first: 'code', data: found, new: 'code' });
+});
+
+test('a file that a new link makes visible under another name was found', async () => {
+  const { run, file: own, path } = await setUp();
+  mkdirSync(path('volume'));
+  writeFileSync(path('volume/data'), 'by hand');
+  writeFileSync(path('volume/same'), 'private text');
+  symlinkSync('link', path('alias'));
+  const link = symlink(path('link'), 'volume');
+  await run([role('app', link, own('alias/same'), own('alias/data'), own('alias/new'))]);
+  expect(verdicts(await run([role('app', link)]))).toEqual({ same: found, data: found, new: 'code' });
+});
+
+test('the record of new files and links between other simple resources takes one round trip, before their writes', async () => {
+  const { run, file: own, path, trips } = await setUp();
+  const listTrips = async (start: typeof run, dir: string) => {
+    trips.mockClear();
+    const link = symlink(path(`${dir}/link`), 'a');
+    await start([
+      role('app', own(`${dir}-a`), directory(path(dir), currentOwner), own(`${dir}/a`), link, own(`${dir}/b`)),
+    ]);
+    return trips.mock.calls.map(([[script], options]) => {
+      if (options?.repeatable) return 'read';
+      return script?.text.includes('$record.new') ? 'record' : 'write';
+    });
+  };
+  const withoutRecord = await listTrips(await createProject({ id: null }), 'first');
+  expect(withoutRecord.filter((trip) => trip !== 'read')).toEqual(['write']);
+  expect(await listTrips(run, 'second')).toEqual(withoutRecord.toSpliced(-1, 0, 'record'));
 });
 
 test('the origin survives a run that ends before it can save its record', async () => {

@@ -76,6 +76,7 @@ export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
 export { builtInVars, listRedefinedVars, newerVar } from './inventory/redefined-vars.ts';
 export { keysAt } from './inventory/schema-paths.ts';
+export { unlessUndecrypted } from './inventory/unknown-vars.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
 export { toRoleContext } from './play/role-context.ts';
@@ -117,6 +118,8 @@ export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';
 export { undoRecord } from './resources/records/undo-record.ts';
+export { rollbackDir } from './resources/rollback/store.ts';
+export { nothingToUndo } from './resources/rollback/undo.ts';
 export { serviceWithReload } from './resources/services/service.ts';
 export { startedAfter } from './resources/services/service-probe.ts';
 export {

@@ -64,8 +64,8 @@ export function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
     if (item !== first) checks.push(write.isAsProbed);
     if (write.command === undefined) continue;
 
-    // A watch needs a command of its own before the write.
-    if (watches.has(resourceTitle(resource))) break;
+    // A watch or a rollback needs a command of its own before the write.
+    if (watches.has(resourceTitle(resource)) || item.rollback !== undefined) break;
     if (item !== first) checks.push(...listWriteChecks(item, write, writes));
 
     const stamp = notifies(call, { resource, state }) ? touchStamp(resource) : undefined;

@@ -76,7 +76,7 @@ listed() {
 # print_if_changed EXPECTED
 # Prints `content` and the listed file `$p`, unless it has that checksum. One byte beyond the limit shows that it is too large.
 print_if_changed() {
-  case $sums in *"$1  $p$nl"*) return ;; esac
+  case $sums in *"$1  $p$nl"*) return 0 ;; esac
   echo content
   head -c $((max_diff_bytes + 1)) "$p"
 }

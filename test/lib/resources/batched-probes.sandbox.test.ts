@@ -1,6 +1,6 @@
-import { writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
 import { manifest } from '../../../kube/manifests/manifest.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import type { AnyResource } from '../../../lib/resources/contract.ts';
@@ -54,8 +54,12 @@ test('batched service probes match individual ones on real systemd', async () =>
   });
 });
 
-test.each(shells)('batched path probes match individual ones under %s', async (shell) => {
-  const dir = await tempDir();
+// The tables answer only for paths that no other user can replace, which excludes those below /tmp.
+const pathCases = shells.flatMap((shell) => ['/tmp', '/var/cache'].map((parent) => [shell, parent] as const));
+
+test.each(pathCases)('batched path probes match individual ones under %s in %s', async (shell, parent) => {
+  const dir = await mkdtemp(join(parent, 'konverge-test-'));
+  onTestFinished(() => rm(dir, { recursive: true }));
   const pathTo = (name: string): string => join(dir, name);
   await runOn(
     'dash',

@@ -6,7 +6,7 @@ import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { type EnsureCall, type EnsureContext, type Item, unchanged } from './ensure-steps/call.ts';
 import { withChanges } from './ensure-steps/diff.ts';
 import { notifies } from './ensure-steps/handlers.ts';
-import { probeAll } from './ensure-steps/probe.ts';
+import { probeAll, reprobeIfOutdated } from './ensure-steps/probe.ts';
 import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
 import { assertConverged, checkForConflicts } from './ensure-steps/verify.ts';
 import { resourceTitle } from './results.ts';
@@ -40,8 +40,9 @@ export async function ensureAll(
   return outcomes;
 }
 
-function convergeItem(call: EnsureCall, item: Item): Promise<Outcome<unknown>> {
+async function convergeItem(call: EnsureCall, item: Item): Promise<Outcome<unknown>> {
   const { context } = call;
+  await reprobeIfOutdated(call, item);
   return diffAndReport(call, item, async (changes) => {
     if (changes.length === 0) return unchanged;
     if (context.check) return { status: 'would-change', out: undefined };

@@ -59,6 +59,17 @@ export function selectToReprobe(call: EnsureCall, item: Item): readonly Item[] {
   return next === -1 ? remaining : remaining.slice(0, next + 1);
 }
 
+/**
+ * An apply probes up to the next resource that differs. If that one turns out to be up to date, no apply probes those after
+ * it. Within a batch, the host has confirmed the states instead.
+ */
+export async function reprobeIfOutdated(call: EnsureCall, item: Item): Promise<void> {
+  if (item.isOutdated !== true) return;
+  const remaining = itemsFrom(call, item);
+  if (remaining.some(({ sent }) => sent !== undefined)) return;
+  setStates(remaining, await reprobe(call.context, resourcesOf(remaining)));
+}
+
 /** Probes the host directly, bypassing the cache. */
 export async function reprobe(
   { session }: EnsureContext,

@@ -105,6 +105,19 @@ describe('ensure', () => {
     expect(existsSync(join(dir, 'a'))).toBe(!each.check);
   });
 
+  it('probes a resource again if the one before it has turned out to be up to date', async () => {
+    writeFileSync(join(dir, 'c'), '3');
+    const changesAll = text('a', '1', {
+      async apply(host) {
+        await host.run(sh`cd ${dir} && printf 1 >a && printf 2 >b && printf other >c`);
+        return '1';
+      },
+    });
+    await ensureAll(context(), [changesAll, text('b', '2'), text('c', '3')]);
+    expect(reports).toEqual(['a changed', 'b ok', 'c changed']);
+    expect(read('c')).toBe('3');
+  });
+
   it('probes a resource again after an earlier apply', async () => {
     writeFileSync(join(dir, 'b'), '2');
     const clobbering = text('a', '1', {

@@ -12,6 +12,7 @@ export const kubeletClientFile = '/var/lib/kubelet/pki/kubelet-client-current.pe
 /** Its serving certificate and key, with serverTLSBootstrap. */
 export const kubeletServingFile = '/var/lib/kubelet/pki/kubelet-server-current.pem';
 export const kubeletConfig = '/var/lib/kubelet/config.yaml';
+export const kubeletService = 'kubelet.service';
 
 /** Holds state for later runs. It contains no secrets, and `kubeadm reset` does not remove it. */
 export const markerDir = '/etc/kubernetes/konverge';

@@ -1,6 +1,6 @@
 import type { Resource } from '../../lib/index.ts';
 import { type AnyResource, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { named, nothingToUndo } from '../../lib/internal.ts';
 
 const listEmpty = sh`(cd /sys/fs/cgroup/devices && find . -path '*/cri-containerd-*.scope/cgroup.procs' -exec grep -L . {} +) 2>/dev/null`;
 
@@ -27,6 +27,7 @@ export function restoredCgroups(restartOn?: readonly AnyResource[]): AnyResource
     async apply(host) {
       await host.run(restore, { what });
     },
+    ...nothingToUndo,
   };
   return resource;
 }

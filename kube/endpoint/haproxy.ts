@@ -5,11 +5,11 @@ import {
   type Diagnostic,
   type Facts,
   type Script,
-  service,
   sh,
   waitFor,
 } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
+import { serviceRetired } from '../host/retired-service.ts';
 
 // What the load balancer roles share.
 
@@ -73,16 +73,14 @@ export const checkScript = {
   rhel: '/usr/libexec/keepalived/check-haproxy.sh',
 } as const;
 
-const disabled = { enabled: false, running: false } as const;
-
 /**
  * Removes the services of a virtual IP whose configuration konverge wrote. haproxy stops first: it closes its
  * connections, whereas clients would wait for a timeout if the address just disappeared.
  */
 export const vipServicesAbsent = (files: readonly string[]): readonly AnyResource[] => [
-  ...(files.includes(haproxyConfig) ? [service('haproxy.service', disabled)] : []),
+  ...(files.includes(haproxyConfig) ? serviceRetired('haproxy.service') : []),
   ...(files.includes(keepalivedConfig)
-    ? [service('keepalived.service', disabled), ...Object.values(checkScript).map((path) => absent(path))]
+    ? [...serviceRetired('keepalived.service'), ...Object.values(checkScript).map((path) => absent(path))]
     : []),
   ...files.map((path) => absent(path)),
 ];

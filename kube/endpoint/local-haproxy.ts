@@ -1,5 +1,5 @@
 import { type Context, command, type Probe, refused, removal, sh } from '../../lib/index.ts';
-import { abbreviateNames, named } from '../../lib/internal.ts';
+import { abbreviateNames, named, rollbackDir } from '../../lib/internal.ts';
 import { listClusterNodes, listControlPlanes } from '../control-plane/nodes.ts';
 import { queryHosts } from '../query-hosts.ts';
 
@@ -19,7 +19,7 @@ export const localHaproxyAbsent = command('remove the node-local haproxy', {
   unless: sh`[ ! -e ${localUnitFile} ] && [ ! -e ${localConfig} ]`,
   run: sh`${removal}
 [ ! -e ${localUnitFile} ] || systemctl disable --now ${localUnit} || exit 1
-remove_tree ${localAdminPaths.markers}
+remove_tree ${localAdminPaths.markers} ${rollbackDir(localUnit)}
 rm -f ${localAdminPaths.socket} ${localConfig} ${localUnitFile} && systemctl daemon-reload`,
 });
 

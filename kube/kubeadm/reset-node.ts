@@ -1,4 +1,4 @@
-import { type AnyResource, absent, type HostHandle, service } from '../../lib/index.ts';
+import { type AnyResource, absent, type HostHandle } from '../../lib/index.ts';
 import { roleRecordsDir } from '../../lib/internal.ts';
 import { backupTimerAbsent } from '../backup/timer.ts';
 import { renewalTimerAbsent } from '../certificates/timer.ts';
@@ -6,17 +6,16 @@ import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
 import { vipServicesAbsent } from '../endpoint/haproxy.ts';
 import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
 import { nodeEndpointProbe } from '../endpoint/state.ts';
+import { serviceRetired } from '../host/retired-service.ts';
 import { podNetworkAbsent } from '../network/leftovers.ts';
 import { pluginDevicesAbsent, pluginFilesAbsent } from '../network/plugin-leftovers.ts';
-import { markerDir } from '../paths.ts';
+import { kubeletService, markerDir } from '../paths.ts';
 import { listPodFiles, markersProbe } from '../static-pods/state.ts';
 import { markersOutsideMarkerDir } from '../unfinished.ts';
 import { componentFilesRoot } from './component-files.ts';
 import { resetHost } from './reset.ts';
 import type { ClusterSettings } from './settings.ts';
 import type { HostRole } from './state.ts';
-
-const disabled = { enabled: false, running: false } as const;
 
 /** Directories used only by pods, the kubelet and kubeadm. */
 const directories = [componentFilesRoot, '/etc/kubernetes/tmp', '/var/log/containers', '/var/log/pods'];
@@ -30,7 +29,7 @@ async function balancersStopped(
   if (role !== 'control-plane') return [localHaproxyAbsent];
   const vip =
     (settings.endpointMode ?? 'virtual-ip') === 'virtual-ip'
-      ? ['keepalived.service', 'haproxy.service'].map((unit) => service(unit, disabled))
+      ? ['keepalived.service', 'haproxy.service'].flatMap(serviceRetired)
       : vipServicesAbsent((await handle.read(nodeEndpointProbe)).vipFiles);
   return [...vip, localHaproxyAbsent];
 }
@@ -50,7 +49,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
     ...(await balancersStopped(handle, settings, role)),
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
     // Without its configuration the kubelet would restart in a loop.
-    service('kubelet.service', disabled),
+    serviceRetired(kubeletService),
     ...(await handle.read(markersProbe)).flatMap(({ fileName }) => listPodFiles(fileName).map((path) => absent(path))),
     pluginDevicesAbsent(),
     podNetworkAbsent(settings.podSubnet),

@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { AnyResource, Writer } from '../../lib/index.ts';
-import { type Context, file, type Probe, type Script, service, sh, waitFor } from '../../lib/index.ts';
-import { roleRecord, sections, withoutEntries } from '../../lib/internal.ts';
+import { type Context, file, type Probe, type Script, service, sh, waitFor, withRollback } from '../../lib/index.ts';
+import { roleRecord, rollbackDir, type SettingChange, sections, withoutEntries } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withDiagnosis } from '../diagnosis/host-wait.ts';
 import { hasJoined } from '../drift/node-state.ts';
@@ -11,12 +11,14 @@ import { listDifferences, listFieldEntries, type Plan, parseConfig } from '../ku
 import { noteDrift } from '../kubeadm/drift.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { oneShot } from '../one-shot.ts';
-import { initMarker, joinMarker, kubeletConf, kubeletConfig as path, resetMarker } from '../paths.ts';
+import { initMarker, joinMarker, kubeletConf, kubeletService, kubeletConfig as path, resetMarker } from '../paths.ts';
 import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
 import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
-import { flagsFile, parseFlagsFile, type SettingChange, withKubeletFiles } from './files.ts';
+import { earlierCopies, earlierRollbackFinished } from './earlier-rollback.ts';
+import { componentFiles, flagsFile, parseFlagsFile, unusedFilesAbsent } from './files.ts';
 import { planKubeletConfig, planKubeletFlags } from './plan.ts';
 import { systemdResolvConf } from './resolver.ts';
+import { keptRunning } from './start-check.ts';
 
 interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtraArgs' | 'repairDrift'> {
   readonly files?: FileContents | undefined;
@@ -33,10 +35,11 @@ const record = roleRecord('kubelet-config');
 export async function updateKubelet(context: Context, settings: KubeletSettings): Promise<void> {
   const { kubelet, kubeletExtraArgs, cluster } = settings;
   const [current, recorded = [], defaults] = await Promise.all([
-    context.read(localConfigProbe),
+    readLocalConfig(context),
     cluster && record.read(context),
     cluster && readKubeletDefaults(context, cluster),
   ]);
+
   const entries = [
     ...listFieldEntries(kubelet),
     ...Object.keys(kubeletExtraArgs).map((name) => ({ type: 'flag', name })),
@@ -52,8 +55,17 @@ export async function updateKubelet(context: Context, settings: KubeletSettings)
     context.note(`the kubelet's settings were not applied, because ${path} or ${flagsFile} cannot be read`);
     return;
   }
+
   await applyPlans(context, settings, current, plans);
   await context.ensure(defaults && record.drop(dropped));
+}
+
+async function readLocalConfig({ ensure, read }: Context): Promise<LocalConfig | undefined> {
+  const current = await read(localConfigProbe);
+  if (current?.present.includes(earlierCopies) !== true) return current;
+
+  await ensure(earlierRollbackFinished);
+  return read(localConfigProbe);
 }
 
 /** Names the manual edits that stay, and keeps a copy of those that are about to be replaced. */
@@ -119,24 +131,33 @@ async function applyPlans(
     if (isUsable(current))
       for (const text of describeLateSettings(context.host.name, current, desired)) context.note(text);
   }
+
   if (plans.instance.text !== current.instance)
     await context.ensure(file(instanceFile, { content: plans.instance.text }));
-  const { present } = current;
-  if (changes.length === 0 && present.length === 0 && !hasKubeletSettings(settings)) return;
 
+  const mustCheck = changes.length > 0 || current.isUnconfirmed;
+  if (!mustCheck && current.present.length === 0 && !hasKubeletSettings(settings)) return;
+
+  const sets = listFileSets(settings.files && { kubelet: settings.files });
+  const named = sets.flatMap(componentFiles);
   const files = [
     file(path, { content: desired.text, mode: current.mode }),
     file(flagsFile, { content: desired.flags }),
   ];
-  const sets = listFileSets(settings.files && { kubelet: settings.files });
-  const change = { sets, present, currentFlags: current.flags, changes, canRollBack: isUsable(current) };
-  await withKubeletFiles(context, change, (watched, gate) =>
-    context.ensure(
-      files,
-      service('kubelet.service', { running: true, restartOn: [...files, ...watched] }),
-      gate,
-      waitForKubelet,
-    ),
+  const restartOn = [...files, ...named.filter(({ kind }) => kind === 'file')];
+  const update = [
+    named,
+    files,
+    service(kubeletService, { running: true, restartOn }),
+    mustCheck && keptRunning(changes),
+    waitForKubelet,
+  ];
+
+  await context.ensure(
+    // No kubelet could start with a file that is missing or cannot be parsed.
+    isUsable(current) ? withRollback(update) : update,
+    // Until now, restored flags may have named them.
+    unusedFilesAbsent(current.present, sets),
   );
 }
 
@@ -172,6 +193,8 @@ interface LocalConfig extends KubeletFiles {
   readonly checkpoints: readonly string[];
   /** The directories of the kubelet's files. */
   readonly present: readonly string[];
+  /** Whether an interrupted run has left a change that no check has confirmed. */
+  readonly isUnconfirmed: boolean;
   readonly instance: string;
   readonly hasSystemdResolvConf: boolean;
 }
@@ -186,6 +209,7 @@ const localConfigProbe: Probe<LocalConfig | undefined> = sections(
 [ ! -e ${initMarker} ] && [ ! -e ${resetMarker} ] || exit 0
 [ ! -e ${joinMarker} ] || [ -f ${kubeletConf} ] || exit 0
 ${printKubeletFiles}`,
+    rollback: sh`[ ! -d ${rollbackDir(kubeletService)} ] || echo pending`,
     checkpoints: printCheckpoints,
     resolver: sh`[ ! -e ${systemdResolvConf} ] || echo exists`,
     mode: sh`if [ -f ${path} ]; then stat -c %a ${path} || exit; else echo 644; fi`,
@@ -198,6 +222,7 @@ ${printKubeletFiles}`,
       ? undefined
       : {
           present: output('present').split('\n').filter(Boolean),
+          isUnconfirmed: output('rollback') !== '',
           checkpoints: output('checkpoints').split('\n'),
           hasSystemdResolvConf: output('resolver') !== '',
           mode: Number.parseInt(output('mode'), 8),
@@ -222,6 +247,6 @@ export const kubeadmKubeletFields =
 
 /** Restarts the kubelet, which leaves its pods running. */
 export function kubeletRestarted(): readonly AnyResource[] {
-  const restart = (host: Writer) => host.run(sh`systemctl restart kubelet.service`, { what: 'restart the kubelet' });
-  return [oneShot('service', 'kubelet.service', [{ path: 'restart' }], restart), waitForKubelet];
+  const restart = (host: Writer) => host.run(sh`systemctl restart ${kubeletService}`, { what: 'restart the kubelet' });
+  return [oneShot('service', kubeletService, [{ path: 'restart' }], restart), waitForKubelet];
 }

@@ -4,16 +4,19 @@ import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
 import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
-import { sections, undoRecord, withQuery } from '../../lib/internal.ts';
-import { proxyFile, unitPath } from './paths.ts';
+import { rollbackDir, sections, undoRecord, withQuery } from '../../lib/internal.ts';
+import { proxyFile, unitName, unitPath } from './paths.ts';
 
 const record = undoRecord('buildkit');
 const entries = [{ type: 'file', name: proxyFile }];
 
-export const recordedProxyFile = (isUsed: boolean): AnyResource =>
-  isUsed ? record.add(entries) : record.drop(entries);
+export const proxyFileRecorded = (): AnyResource => record.add(entries);
+export const proxyFileForgotten = (): AnyResource => record.drop(entries);
 
-const installationProbe: Probe<{ readonly hasUnit: boolean; readonly hasProxyFile: boolean }> = withQuery(
+/** The copies of an interrupted run, which may include the proxy's file. */
+const copies = rollbackDir(unitName);
+
+const installationProbe: Probe<Readonly<Record<'hasUnit' | 'hasProxyFile' | 'hasCopies', boolean>>> = withQuery(
   { kind: 'fixed', output: '' },
   {
     ...sections(
@@ -21,10 +24,15 @@ const installationProbe: Probe<{ readonly hasUnit: boolean; readonly hasProxyFil
       {
         unit: sh`if [ -f ${unitPath} ] && grep -q 'by konverge' ${unitPath}; then echo yes; fi`,
         proxy: sh`[ ! -e ${proxyFile} ] || echo yes`,
+        copies: sh`[ ! -d ${copies} ] || echo yes`,
       },
-      (output) => ({ hasUnit: output('unit') !== '', hasProxyFile: output('proxy') !== '' }),
+      (output) => ({
+        hasUnit: output('unit') !== '',
+        hasProxyFile: output('proxy') !== '',
+        hasCopies: output('copies') !== '',
+      }),
     ),
-    assumed: { hasUnit: false, hasProxyFile: false },
+    assumed: { hasUnit: false, hasProxyFile: false, hasCopies: false },
   },
 );
 
@@ -32,22 +40,28 @@ const removal = `systemctl disable --now buildkit && rm -f ${unitPath} ${proxyFi
 
 export async function keepDisabled(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
   const { ensure, note, read } = context;
-  const [recorded, { hasUnit, hasProxyFile }] = await Promise.all([record.read(context), read(installationProbe)]);
+  const [recorded, { hasUnit, hasProxyFile, hasCopies }] = await Promise.all([
+    record.read(context),
+    read(installationProbe),
+  ]);
   if (hasUnit) {
     note(`buildkit.enabled is false, but buildkit.service keeps its last settings; to remove it, run \`${removal}\``, {
       id: 'buildkit-kept',
     });
   }
+
+  if (hasCopies) await ensure(absent(copies, { recursive: true }));
   if (!hasProxyFile) return;
   if (scope !== 'all' && recorded.length === 0) {
     note(`${proxyFile} may have a password that has left the vars; ${unrecordedFix}`, { id: unrecordedNoteId });
     return;
   }
+
   const { files } = proxyEnvironment(proxy, proxyFile);
   const restartOn = files.length > 0 ? files : [unitWithoutProxyFile()];
   await ensure(
-    hasUnit && [restartOn, service('buildkit.service', { running: 'any', restartOn })],
-    (files.length === 0 || !hasUnit) && [absent(proxyFile), record.drop(entries)],
+    hasUnit && [restartOn, service(unitName, { running: 'any', restartOn })],
+    (files.length === 0 || !hasUnit) && [absent(proxyFile), proxyFileForgotten()],
   );
 }
 

@@ -5,10 +5,21 @@ import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
 import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { absent, defineRole, file, type Probe, service, sh, takeover, unit, waitFor } from '../../lib/index.ts';
+import {
+  absent,
+  defineRole,
+  file,
+  type Probe,
+  service,
+  sh,
+  takeover,
+  unit,
+  waitFor,
+  withRollback,
+} from '../../lib/index.ts';
 import { isAtLeast, named, problemIf, reportMistake, withQuery } from '../../lib/internal.ts';
-import { keepDisabled, recordedProxyFile } from './disabled.ts';
-import { proxyFile, unitPath } from './paths.ts';
+import { keepDisabled, proxyFileForgotten, proxyFileRecorded } from './disabled.ts';
+import { proxyFile, unitName, unitPath } from './paths.ts';
 import { translateRegistries } from './registries.ts';
 import { buildkitVars, input } from './vars.ts';
 
@@ -38,6 +49,7 @@ const role = defineRole({
     const { facts, ensure, note, read, template } = context;
     if (!vars.enabled && vars.undoDropped !== undefined) await keepDisabled(context, vars.proxy, vars.undoDropped);
     if (!vars.enabled) return;
+
     const hasPullSettings = vars.proxy !== undefined || translateRegistries(vars.registries).tables.size > 0;
     const staysDirect = hasPullSettings && vars.keepDirectPulls === true && (await read(pullsDirectlyProbe));
     if (staysDirect) note(directPullsNote, { id: 'buildkit-direct-pulls' });
@@ -47,24 +59,33 @@ const role = defineRole({
       note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
 
     const release = await chooseRelease('buildkit', context, vars);
-    const files = [
-      releasePrograms('buildkit', facts, release, { members: ['bin/buildkitd', 'bin/buildctl'] }),
+    const binaries = releasePrograms('buildkit', facts, release, { members: ['bin/buildkitd', 'bin/buildctl'] });
+    const settings = [
       file(config, { content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
       ...proxy.files,
-      unit('buildkit.service', { content: template('buildkit.service.ejs', { address, config, ...proxy }) }),
+      unit(unitName, { content: template('buildkit.service.ejs', { address, config, ...proxy }) }),
     ];
+    const files = [binaries, ...settings];
+    const usesProxyFile = proxy.files.length > 0;
+    const keepsRecord = vars.undoDropped !== undefined;
+
     await ensure(
       takeover('buildkit', { of: files, allow: vars.takeOver, isOwn: hasReceipt('buildkit') }),
       downloadTools(vars),
-      vars.undoDropped !== undefined && recordedProxyFile(proxy.files.length > 0),
-      files,
-      proxy.files.length === 0 && absent(proxyFile),
-      service('buildkit.service', { enabled: true, running: true, restartOn: files }),
-      waitFor('buildkitd has a worker', {
-        until: sh`buildctl --addr ${address} debug workers`,
-        seconds: 60,
-        fix: 'check that containerd is running, then see `journalctl -u buildkit`',
-      }),
+      keepsRecord && usesProxyFile && proxyFileRecorded(),
+      binaries,
+      withRollback(
+        settings,
+        !usesProxyFile && absent(proxyFile),
+        service(unitName, { enabled: true, running: true, restartOn: files }),
+        waitFor('buildkitd has a worker', {
+          until: sh`buildctl --addr ${address} debug workers`,
+          seconds: 60,
+          fix: 'check that containerd is running, then see `journalctl -u buildkit`',
+        }),
+      ),
+      // Until now, a rollback may have restored the file.
+      keepsRecord && !usesProxyFile && proxyFileForgotten(),
     );
   },
 });

@@ -1,2 +1,3 @@
 export const proxyFile = '/etc/buildkit/konverge-proxy.env';
-export const unitPath = '/etc/systemd/system/buildkit.service';
+export const unitName = 'buildkit.service';
+export const unitPath = `/etc/systemd/system/${unitName}`;

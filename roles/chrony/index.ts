@@ -14,6 +14,7 @@ import {
   takeover,
   timezone,
   waitFor,
+  withRollback,
 } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
 import { trackOnlyDropIn } from './container.ts';
@@ -33,14 +34,15 @@ export const chrony = defineRole({
     const os = paths[facts.os.family];
     const conf = hasSources(vars) ? [configFile(context, vars)] : [];
     const files = facts.container === undefined ? conf : [...conf, await trackOnlyDropIn(context)];
+
     await ensure(
       conf.length > 0 && takeover('chrony', { of: conf, allow: vars.takeOver, supersedes: supersededFiles(vars) }),
       // Two time daemons would conflict. Stop timesyncd first, because installing chrony on Debian removes its package.
       service('systemd-timesyncd.service', { enabled: false, running: false }),
       acceptNotes(pkg(['chrony', 'tzdata']), 'package-removed'),
       timeZone(vars),
-      files,
-      service(os.unit, { enabled: true, running: true, restartOn: files }),
+      withRollback(files, service(os.unit, { enabled: true, running: true, restartOn: files })),
+      // A source that is down is no reason for a rollback.
       vars.waitForSync !== undefined && waitForClockSync(vars.waitForSync),
     );
 

@@ -6,6 +6,8 @@ import type { ContainerdVars } from './vars.ts';
 
 // containerd's systemd unit. The directives are described in systemd.exec(5).
 
+export const unitName = 'containerd.service';
+
 /** The limits that the unit has besides `openFiles`, unless the vars set them. */
 export const defaultLimits: Readonly<Record<string, string>> = { NPROC: 'infinity', CORE: 'infinity' };
 

@@ -11,10 +11,22 @@ import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { defaultApiPort, defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { defineRole, file, type HostView, pkg, service, sh, takeover } from '../../lib/index.ts';
+import {
+  type Context,
+  defineRole,
+  file,
+  type HostView,
+  pkg,
+  service,
+  sh,
+  takeover,
+  withRollback,
+} from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import { listenersAreFree, wrongBackendsProbe } from './checks.ts';
 import { type Backends, haproxyVars, input } from './vars.ts';
+
+const unitName = 'haproxy.service';
 
 const defaultBackends = (inventory: readonly HostView[]): Backends =>
   listControlPlanes(inventory, defaultControlPlaneGroup).map(({ name, address }) => ({
@@ -45,12 +57,13 @@ const role = defineRole({
     ...checkLivenessPort({ port, livenessPort }),
   ],
   async run(context, vars) {
-    const { ensure, facts, note, read, template } = context;
+    const { ensure, facts, template } = context;
     const backends = vars.backends ?? defaultBackends(context.inventory);
     const listener = `${vars.address ?? '*'}:${vars.port}`;
     // `transparent` lets haproxy listen on the virtual IP while another node holds it.
     const bind = vars.address === undefined ? listener : `${listener} transparent`;
     const liveness = `127.0.0.1:${vars.livenessPort}`;
+
     const configFile = showingSetting(
       {
         name: 'listeners',
@@ -63,33 +76,38 @@ const role = defineRole({
         backup: true,
       }),
     );
-    const outcomes = await ensure(
+    const running = service(unitName, {
+      enabled: true,
+      running: true,
+      reloadOn: [configFile],
+      verify: configLoaded(unitName, haproxyConfig),
+    });
+
+    const [, , , , [, started]] = await ensure(
       takeover('haproxy', { of: [configFile], allow: vars.takeOver }),
       // On a virtual IP, haproxy shares its port with the API server.
       listenersAreFree(vars.address === undefined ? [listener, liveness] : [liveness]),
       pkg('haproxy'),
-      ...selinuxRules(facts),
-      configFile,
-      service('haproxy.service', {
-        enabled: true,
-        running: true,
-        reloadOn: [configFile],
-        verify: configLoaded('haproxy.service', haproxyConfig),
-      }),
+      selinuxRules(facts),
+      withRollback(configFile, running),
     );
-    if (outcomes.at(-1)?.status === 'changed' && (await read(wrongBackendsProbe(vars.livenessPort)))) {
-      note(
-        'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
-        { id: 'haproxy-backends' },
-      );
-    }
-    await ensure(oldWorkersWatched('haproxy.service', adminPaths.socket));
+    if (started.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
+
+    await ensure(oldWorkersWatched(unitName, adminPaths.socket));
     await restoreBackends(context, backends);
   },
 });
 
 /** Runs haproxy as a TCP load balancer in front of the ready Kubernetes API servers. It suits no other backends. */
 export const haproxy = withDefaults(haproxyVars, role);
+
+async function noteWrongBackends({ note, read }: Context, livenessPort: number): Promise<void> {
+  if (!(await read(wrongBackendsProbe(livenessPort)))) return;
+  note(
+    'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
+    { id: 'haproxy-backends' },
+  );
+}
 
 export {
   /** @deprecated Internal. */ returnToService as backInService,

@@ -15,6 +15,7 @@ import {
   service,
   sh,
   takeover,
+  withRollback,
 } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import { defaultPriority, input, type KeepalivedVars, keepalivedVars } from './vars.ts';
@@ -40,6 +41,7 @@ const role = defineRole({
     const vars = { ...given, members: given.members ?? defaultMembers(context.inventory) };
     const vipInterface = findVipInterface(facts, { ...vars, address: host.address });
     if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
+
     const check = checkScript[facts.os.family];
     const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
     const written = file(keepalivedConfig, {
@@ -59,12 +61,15 @@ const role = defineRole({
       validate: (candidate) => sh`keepalived --config-test --use-file ${candidate}`,
     });
     const configFile = showingSetting({ name: 'virtual IP', current: printVips, desired: [vars.vip] }, written);
+
     await ensure(
       takeover('keepalived', { of: [script, configFile], allow: vars.takeOver }),
       pkg(['keepalived', 'curl']),
-      script,
-      configFile,
-      service('keepalived.service', { enabled: true, running: true, reloadOn: [configFile] }),
+      withRollback(
+        script,
+        configFile,
+        service('keepalived.service', { enabled: true, running: true, reloadOn: [configFile] }),
+      ),
     );
   },
 });

@@ -16,6 +16,7 @@ import {
   sh,
   takeover,
   unit,
+  withRollback,
 } from '../../lib/index.ts';
 import { haproxyVars } from '../haproxy/index.ts';
 
@@ -43,22 +44,26 @@ export const localHaproxy = defineRole({
       validate: validateConfig,
     });
     const unitFile = unit(localUnit, { content: template('konverge-haproxy.service.ejs', { config: localConfig }) });
+
     await ensure(
       takeover('local-haproxy', { of: [configFile, unitFile], allow: vars.takeOver }),
       installed,
       packageServiceDisabled(installed, facts),
-      ...selinuxRules(facts),
-      configFile,
-      unitFile,
-      service(localUnit, {
-        enabled: true,
-        running: true,
-        restartOn: [unitFile],
-        reloadOn: [configFile],
-        verify: configLoaded(localUnit, localConfig),
-      }),
+      selinuxRules(facts),
+      withRollback(
+        configFile,
+        unitFile,
+        service(localUnit, {
+          enabled: true,
+          running: true,
+          restartOn: [unitFile],
+          reloadOn: [configFile],
+          verify: configLoaded(localUnit, localConfig),
+        }),
+      ),
       oldWorkersWatched(localUnit, localAdminPaths.socket),
     );
+
     await restoreBackends(context, vars.backends, localAdminPaths);
   },
 });

@@ -3,6 +3,7 @@
 import { asKonvergeError, isUnreachable, type KonvergeError } from '../../core/errors.ts';
 import { type AnyResource, effectOf, type Outcome } from '../../resources/contract.ts';
 import { loginOf } from '../../resources/rollback/login-check.ts';
+import { settingsOf } from '../../resources/rollback/settings.ts';
 import type { Entry } from '../../resources/rollback/store.ts';
 import { undoOf } from '../../resources/rollback/undo.ts';
 import { findGroups } from '../../resources/rollback/with-rollback.ts';
@@ -14,7 +15,7 @@ import { listWatched } from '../watches.ts';
 import { failedRollbackError, rolledBackError, unreachedError } from './errors.ts';
 import type { NewLogin } from './new-login.ts';
 import { SavedState } from './saved-state.ts';
-import type { EndTurn } from './turns.ts';
+import type { EndTurn, Turn } from './turns.ts';
 
 /** Sets `rollback` of each item within `withRollback`. Call it before the first apply, which replaces their states. */
 export function startRollbacks(call: EnsureCall): void {
@@ -117,19 +118,27 @@ class Group implements Rollback {
 
     const isFirstInstallation =
       !this.#saved.exists && this.#services.length > 0 && this.#services.every(({ undo }) => !undo.isRunning);
-    const changing = [...resourcesOf(this.#members.filter((member) => this.#differs(member))), ...this.#listKept()];
-    const change = JSON.stringify(changing.map((resource) => [resourceTitle(resource), resource.evidence?.digest]));
-    const turn = { host: context.session.host, group: this.#marker.resource.id };
+    const trial = isFirstInstallation ? { change: undefined } : this.#describeChange();
+    const turn = { host: context.session.host, group: this.#marker.resource.id, ...trial };
 
     const end = context.startActivity?.('another host to try the change');
     const take = async (): Promise<void> => {
-      this.#endTurn = await context.turns?.take({ ...turn, change: isFirstInstallation ? undefined : change });
+      this.#endTurn = await context.turns?.take(turn);
     };
     await this.#reportFailure(item, during(end, take)).catch((error: unknown) => {
       // Ctrl-C fails the trial too.
       context.throwIfInterrupted();
       throw error;
     });
+  }
+
+  #describeChange(): Pick<Turn, 'change' | 'subject'> {
+    const settings = resourcesOf(this.#members).flatMap(settingsOf);
+    if (settings.length > 0)
+      return { change: JSON.stringify(settings), subject: settings.map(({ name }) => name).join() };
+
+    const changing = [...resourcesOf(this.#members.filter((member) => this.#differs(member))), ...this.#listKept()];
+    return { change: JSON.stringify(changing.map((resource) => [resourceTitle(resource), resource.evidence?.digest])) };
   }
 
   /** A check that a change follows would prove nothing. If there is no other, the marker takes its place. */

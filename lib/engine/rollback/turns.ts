@@ -7,7 +7,7 @@ import { getOrAdd } from '../../core/objects.ts';
 /** Resolves to the host on which this trial, or an earlier one of its group, has failed. */
 type Trial = Promise<string | undefined>;
 
-/** Values that differ on every host would otherwise change one host at a time. */
+/** For each subject. Values that differ on every host would otherwise change one host at a time. */
 const maxTrials = 3;
 
 export interface Turn {
@@ -16,6 +16,8 @@ export interface Turn {
   readonly group: string;
   /** The same text on all hosts that make the same change. Undefined for a first installation, which needs no trial. */
   readonly change: string | undefined;
+  /** What the change sets, without the values. */
+  readonly subject?: string;
 }
 
 export type EndTurn = (hasSucceeded: boolean) => void;
@@ -28,15 +30,23 @@ export interface Turns {
 export function createTurns(): Turns {
   /** By group and change. The trials of a group run in the order of its map. */
   const trials = new Map<string, Map<string, Trial>>();
+  /** By group and subject. */
+  const trialCounts = new Map<string, number>();
   /** The roles of several hosts may ensure one group on the same host, where it has only one set of copies. */
   const lastUses = new Map<string, Promise<unknown>>();
 
-  async function waitForTrial({ host, group, change }: Turn): Promise<EndTurn | undefined> {
+  async function waitForTrial({ host, group, change, subject = '' }: Turn): Promise<EndTurn | undefined> {
     if (change === undefined) return undefined;
     const ofGroup = getOrAdd(trials, group, () => new Map<string, Trial>());
     const earlier = ofGroup.get(change) ?? [...ofGroup.values()].at(-1);
     const own = createSignal<string | undefined>();
-    if (!ofGroup.has(change) && ofGroup.size < maxTrials) ofGroup.set(change, own.promise);
+
+    const countKey = `${group} ${subject}`;
+    const count = trialCounts.get(countKey) ?? 0;
+    if (!ofGroup.has(change) && count < maxTrials) {
+      ofGroup.set(change, own.promise);
+      trialCounts.set(countKey, count + 1);
+    }
 
     // The host that has failed may try again.
     const failedHost = await earlier;

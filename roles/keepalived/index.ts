@@ -17,7 +17,7 @@ import {
   takeover,
   withRollback,
 } from '../../lib/index.ts';
-import { problemIf } from '../../lib/internal.ts';
+import { changesSettings, problemIf } from '../../lib/internal.ts';
 import { defaultPriority, input, type KeepalivedVars, keepalivedVars } from './vars.ts';
 
 const defaultMembers = (inventory: readonly HostView[]): KeepalivedVars['members'] =>
@@ -60,7 +60,11 @@ const role = defineRole({
       // Exit codes 5 and 6 mean settings that keepalived would accept but ignore: see --config-test in keepalived(8).
       validate: (candidate) => sh`keepalived --config-test --use-file ${candidate}`,
     });
-    const configFile = showingSetting({ name: 'virtual IP', current: printVips, desired: [vars.vip] }, written);
+    const configFile = {
+      ...showingSetting({ name: 'virtual IP', current: printVips, desired: [vars.vip] }, written),
+      // Members that disagree for three seconds both take the VIP, so one trial must do for all of them.
+      ...changesSettings([{ name: keepalivedConfig, desired: vars }]),
+    };
 
     await ensure(
       takeover('keepalived', { of: [script, configFile], allow: vars.takeOver }),

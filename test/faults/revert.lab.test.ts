@@ -94,12 +94,20 @@ it.each(entriesOf('refused'))('a change of %s is refused', (path, { sample }) =>
 });
 
 it.each([
-  ['kubelet-config', { 'kubeadm.kubelet': { tlsCertFile: '/srv/missing.crt', tlsPrivateKeyFile: '/srv/missing.key' } }],
-  ['kube-proxy-config', { 'kubeadm.kubeProxy': { metricsBindAddress: '192.0.2.1:10249', bindAddressHardFail: true } }],
-])('%s rolls back a value with which its program exits', async (tag, vars) => {
+  [
+    'kubelet-config',
+    { 'kubeadm.kubelet': { tlsCertFile: '/srv/missing.crt', tlsPrivateKeyFile: '/srv/missing.key' } },
+    /; rolled back .*service kubelet.service$/,
+  ],
+  [
+    'kube-proxy-config',
+    { 'kubeadm.kubeProxy': { metricsBindAddress: '192.0.2.1:10249', bindAddressHardFail: true } },
+    /its previous .* restored/,
+  ],
+])('%s rolls back a value with which its program exits', async (tag, vars, message) => {
   const before = snapshot();
   const { failures } = trySite([vars], '--tags', tag);
-  expect(failures.map(({ error }) => error.message)).toEqual([expect.stringMatching(/its previous .* restored/)]);
+  expect(failures.map(({ error }) => error.message)).toEqual([expect.stringMatching(message)]);
   await expect.poll(() => listDifferences(before, snapshot()), { timeout: 120_000 }).toEqual([]);
 });
 
@@ -111,7 +119,7 @@ it('containerd gets its previous settings back if its CRI plugin does not start,
     '[plugins."io.containerd.grpc.v1.cri".containerd]\nsnapshotter = "missing"\n[plugins."io.containerd.cri.v1.images"]\nsnapshotter = "missing"';
   const { failures } = trySite([{ containerd: { extra, openFiles: 19_000 } }], '--tags', 'containerd');
   expect(failures.map(({ error }) => error.message)).toEqual([
-    expect.stringContaining('has its previous settings again'),
+    expect.stringMatching(/; rolled back .*service containerd.service$/),
   ]);
   expect(observe()).toBe(before);
   expect(changed(site())).toEqual([]);

@@ -191,12 +191,15 @@ test('haproxy refuses a port that another program has', () => {
   expectRefusal({ haproxy: { ...vars.haproxy, backends, port: 80 } }, 'cannot listen on port 80: socat uses it');
 });
 
-test('a reload that haproxy rejects fails, and stays pending', () => {
+test('a reload that haproxy rejects fails, and is rolled back', () => {
   // With address, the role expects a shared port, so only haproxy finds the conflict.
   const haproxy = { ...vars.haproxy, address, port: 80 };
   expect(JSON.stringify(run({ haproxy }).failures)).toContain('haproxy still has its previous configuration');
   expect(ssh(host, 'ss -Hltn sport = :8080')).toContain('LISTEN');
   ssh(host, 'systemctl stop web');
-  expect(changed(expectSuccess('server', run({ haproxy })))).toEqual([`${host} haproxy service haproxy.service`]);
+  expect(changed(expectSuccess('server', run({ haproxy })))).toEqual([
+    `${host} haproxy file /etc/haproxy/haproxy.cfg`,
+    `${host} haproxy service haproxy.service`,
+  ]);
   expect(ssh(host, 'ss -Hltnp sport = :80')).toContain('haproxy');
 });

@@ -41,6 +41,7 @@ describe('chrony', () => {
       'timezone Asia/Shanghai',
       `file ${conf}`,
       `service ${unit}`,
+      `rollback ${unit}`,
       'gate the clock is synchronized',
     ]);
     expect(plannedContent(await plan(step, { family }), conf)).toMatchSnapshot();
@@ -55,6 +56,7 @@ describe('chrony', () => {
       'file /etc/chrony/chrony.conf',
       'unit chrony.service.d/konverge-container.conf',
       'service chrony.service',
+      'rollback chrony.service',
     ]);
     const content = plannedContent(await plan(serving, container), '/etc/chrony/chrony.conf');
     expect(content).toContain('\nlocal stratum 10 orphan\nallow 10.0.0.0/24\n');

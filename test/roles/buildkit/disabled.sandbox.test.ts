@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
+import { rollbackDir } from '../../../lib/internal.ts';
 import { buildkit } from '../../../roles/buildkit/index.ts';
-import { proxyFile, unitPath } from '../../../roles/buildkit/paths.ts';
+import { proxyFile, unitName, unitPath } from '../../../roles/buildkit/paths.ts';
 import { serveRelease, shellStub } from '../../support/release-archive.ts';
 import { createRoleMachine, runRole } from '../../support/role-machine.ts';
 
@@ -21,4 +22,12 @@ test.each([true, false])('a disabled BuildKit loses a dropped proxy password; re
   expect(changed.slice(1)).toEqual(['service buildkit.service', `absent ${proxyFile}`]);
   expect(await box.get(unitPath)).not.toContain('EnvironmentFile');
   expect(await run({})).toEqual({ changed: [], notes: [keptNote] });
+});
+
+test('a disabled BuildKit loses the copies of an interrupted run', async () => {
+  const box = await createRoleMachine();
+  const copy = `${rollbackDir(unitName)}/entry/path/item`;
+  await box.put(copy, url);
+  await runRole(box, buildkit({ version: '0.12.5', enabled: false, undoDropped: 'recorded' }));
+  expect(await box.get(copy)).toBeUndefined();
 });

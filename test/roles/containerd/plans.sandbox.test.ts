@@ -28,13 +28,14 @@ describe('containerd', () => {
       'file /etc/containerd/certs.d/docker.io/hosts.toml',
       'file /etc/containerd/certs.d/mirror:5000/hosts.toml',
       'file /etc/containerd/certs.d/_default/hosts.toml',
+      "command finish an interrupted change of containerd's settings",
       'file /etc/containerd/config.toml',
       'unit containerd.service',
       'effective containerd config',
       'command devices cgroups',
       'service containerd.service',
       'gate containerd CRI plugin is ready',
-      "command discard containerd's previous settings",
+      'rollback containerd.service',
       'credentials no longer in the vars',
     ]);
   });

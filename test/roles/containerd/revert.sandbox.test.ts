@@ -49,7 +49,7 @@ test("removes the recorded registries and passwords, an earlier release's only o
   expect(await list()).toBe('own.test\n');
 });
 
-test('a bad setting restarts containerd on one host only, and both get their previous files back', async () => {
+test('a bad setting restarts containerd on one host only, which gets its previous files back', async () => {
   const hosts = [await createHost(), await createHost()] as const;
   const [first, second] = hosts;
   const url = 'http://svc:open-sesame@proxy.test:3128';
@@ -61,15 +61,18 @@ test('a bad setting restarts containerd on one host only, and both get their pre
     event.type === 'host-failed' ? [event.error.message] : [],
   );
   expect(errors.toSorted()).toEqual([
-    expect.stringMatching(/exited right after starting; containerd has its previous settings again$/),
+    expect.stringMatching(
+      /exited right after starting; rolled back file .*config.toml, unit containerd.service, service containerd.service$/,
+    ),
     expect.stringContaining('because a change failed on web'),
   ]);
   expect(new Set([await first.countRestarts(), await second.countRestarts()])).toEqual(new Set([0, 2]));
   for (const { box } of hosts) expect(await runRole(box, good)).toEqual({ changed: [], notes: [] });
 });
 
-test('a first installation has nothing to roll back', async () => {
+test('a failed first installation leaves no unit, and can be repeated', async () => {
   const { box, run } = await createHost();
-  await expect(run(broken)).rejects.toThrow(/exited right after starting$/);
-  expect(await box.get(unitPath)).toContain('BROKEN');
+  await expect(run(broken)).rejects.toThrow(/exited right after starting; rolled back/);
+  expect(await box.get(unitPath)).toBeUndefined();
+  expect((await run()).changed).toContain('service containerd.service');
 });

@@ -165,7 +165,10 @@ test("the kubelet's files are used, rolled back and removed", async () => {
   expect(await use('second')).toEqual([]);
   // The wait for the broken kubelet then ends after one attempt.
   Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '0' });
-  await expect(use('broken')).rejects.toMatchObject({ message: expect.stringContaining('cannot parse') });
+  await expect(use('broken')).rejects.toMatchObject({
+    message: expect.stringMatching(/^the kubelet did not become healthy after a change of --resolv-conf; rolled back/),
+    details: { said: 'cannot parse' },
+  });
   Object.assign(box.environment.env ?? {}, { KONVERGE_PATIENCE: '1' });
   expect(await observe()).toBe(working);
   await run((context) => updateKubelet(context, { kubelet: {}, kubeletExtraArgs: {} }));

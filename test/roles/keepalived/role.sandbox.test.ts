@@ -25,6 +25,7 @@ describe('the plan', () => {
       `file ${script}`,
       `file ${path}`,
       'service keepalived.service',
+      'rollback keepalived.service',
     ]);
   });
 

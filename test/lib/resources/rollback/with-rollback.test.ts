@@ -111,7 +111,7 @@ async function rounds(changes: readonly (string | undefined)[], failing = '') {
   const acting = new Map<string, (hasSucceeded: boolean) => void>();
   const refused: string[] = [];
   for (const [i, change] of changes.entries()) {
-    turns.take({ host: `h${i}`, group: 'app', change }).then(
+    turns.take({ host: `h${i}`, group: 'app', change, subject: change?.match(/^\w+(?==)/)?.[0] ?? '' }).then(
       (end) => acting.set(`h${i}`, end),
       () => refused.push(`h${i}`),
     );
@@ -136,6 +136,11 @@ test('each change is tried on one host, but values that differ everywhere take o
   expect((await rounds(['a', 'a', 'a'])).rounds).toEqual(['h0', 'h1 h2']);
   expect((await rounds(['a', 'b', 'a', 'b'])).rounds).toEqual(['h0', 'h1 h2', 'h3']);
   expect((await rounds(['a', 'b', 'c', 'd', 'e', 'f'])).rounds).toEqual(['h0', 'h1', 'h2', 'h3 h4 h5']);
+});
+
+test('a change of other settings has its own trials', async () => {
+  const changes = ['a=1', 'a=2', 'a=3', 'a=4', 'b=1', 'b=1'];
+  expect((await rounds(changes)).rounds).toEqual(['h0', 'h1', 'h2', 'h3 h4', 'h5']);
 });
 
 test('first installations run in parallel', async () => {

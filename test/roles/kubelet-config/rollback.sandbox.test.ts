@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { earlierCopies } from '../../../kube/kubelet/earlier-rollback.ts';
+import { flagsFile } from '../../../kube/kubelet/files.ts';
+import { kubeletConfig as configFile } from '../../../kube/paths.ts';
+import { type HostView, sh } from '../../../lib/index.ts';
+import { rollbackDir } from '../../../lib/internal.ts';
+import { kubeletConfig } from '../../../roles/kubelet-config/index.ts';
+import { fakeSystemd } from '../../support/fake-systemctl.ts';
+import { runLocalPlay } from '../../support/local-play.ts';
+import { runOn } from '../../support/resource-harness.ts';
+import { runRole } from '../../support/role-machine.ts';
+import { sandbox } from '../../support/sandbox.ts';
+
+/** A node with a running kubelet. systemd and curl are stubs. */
+async function createNode(name = 'web1') {
+  const box = await sandbox();
+  await fakeSystemd(box);
+  await box.stub('curl', 'echo ok');
+  await box.put(configFile, 'maxPods: 110\n');
+  await box.put(flagsFile, `KUBELET_KUBEADM_ARGS="--hostname-override=${name}"\n`);
+  await runOn('dash', sh`systemctl start kubelet.service`, box.environment);
+  return box;
+}
+
+/** Changes a flag on six nodes, and counts those that have finished before a second one has started. */
+async function countTrials(valueOf: (name: string) => string): Promise<number> {
+  const names = [1, 2, 3, 4, 5, 6].map((i) => `web${i}`);
+  const nodes = await Promise.all(names.map(createNode));
+  const step = kubeletConfig.for(({ name }: HostView) => ({ kubeletExtraArgs: { 'provider-id': valueOf(name) } }));
+  const events = await runLocalPlay(step, names.length, (name) => nodes[names.indexOf(name)]!.environment);
+  expect(events.filter(({ type }) => type === 'host-failed')).toEqual([]);
+
+  const steps = events.flatMap((event) => {
+    if (event.type !== 'resource') return [];
+    return event.id === flagsFile ? 'start' : event.id === 'the kubelet is healthy' ? 'end' : [];
+  });
+  expect(steps).toHaveLength(2 * names.length);
+  return steps.findIndex((each, i) => each === 'start' && steps[i + 1] === 'start') / 2;
+}
+
+test('one node tries a value, although the flags of each have its name', async () => {
+  expect(await countTrials(() => 'same')).toBe(1);
+});
+
+test('values that differ on every node are tried on three, and then the others change together', async () => {
+  expect(await countTrials((name) => name)).toBe(3);
+});
+
+test('an unconfirmed change is checked even if the vars have no settings', async () => {
+  const box = await createNode();
+  const entries = `${rollbackDir('kubelet.service')}/entries`;
+  await box.put(entries, '');
+  await runRole(box, kubeletConfig({ step: 'node' }));
+  expect(await box.get(entries)).toBeUndefined();
+});
+
+test("an earlier release's incomplete copy is removed, and not restored", async () => {
+  const box = await createNode();
+  await box.put(`${earlierCopies}/config.yaml`, 'maxPo');
+  await runRole(box, kubeletConfig({ step: 'node' }));
+  expect([await box.get(configFile), await box.get(`${earlierCopies}/config.yaml`)]).toEqual([
+    'maxPods: 110\n',
+    undefined,
+  ]);
+});

@@ -25,7 +25,7 @@ export const hostPaths: readonly HostPaths[] = [
   {
     paths: ['/etc/kubernetes/files'],
     hosts: 'Nodes with [component files](operations/component-files.md)',
-    content: "Those files, including the **secret** ones, and the kubelet's previous files until it has restarted",
+    content: 'Those files, including the **secret** ones, and the previous ones until their program has restarted',
   },
   {
     paths: ['/var/log/kubernetes/audit'],

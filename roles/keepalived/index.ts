@@ -62,8 +62,8 @@ const role = defineRole({
     });
     const configFile = {
       ...showingSetting({ name: 'virtual IP', current: printVips, desired: [vars.vip] }, written),
-      // Members that disagree for three seconds both take the VIP, so one trial must do for all of them.
-      ...changesSettings([{ name: keepalivedConfig, desired: vars }]),
+      // Members that disagree for three seconds both take the VIP, so all with the same interface share one trial.
+      ...changesSettings([{ name: keepalivedConfig, desired: vipInterface.device }]),
     };
 
     await ensure(

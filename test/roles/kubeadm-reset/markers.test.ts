@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { fakeHosts, host } from '../../../entries/testing.ts';
 import { markerDir, restoreMarker, rotationMarker } from '../../../kube/paths.ts';
 import { operations } from '../../../kube/unfinished.ts';
+import { rollbackDir } from '../../../lib/internal.ts';
 import { kubeadmReset } from '../../../roles/kubeadm-reset/index.ts';
 import { clusterInput } from '../../support/cluster-settings.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
@@ -18,4 +19,12 @@ test.each([true, false])('a reset ends every unfinished operation; of the whole 
   expect(said.filter((line) => line.includes('et01'))).toEqual(
     (givenUp ? [restoreMarker, rotationMarker] : []).map((path) => expect.stringContaining(`absent ${path}`)),
   );
+});
+
+test('a reset removes the copies of an interrupted rollback', async () => {
+  const copies = ['kubelet.service', 'haproxy.service', 'keepalived.service'].map(rollbackDir);
+  const files = Object.fromEntries(copies.map((path) => [`${path}/entries`, '']));
+  const hosts = fakeHosts({ hosts: inventory, state: { files }, answer: () => '' });
+  const said = (await hosts.run(kubeadmReset({ ...clusterInput({}), givenUp: true }), 'mn01')).said();
+  expect(said).toEqual(expect.arrayContaining(copies.map((path) => `mn01: absent ${path}`)));
 });

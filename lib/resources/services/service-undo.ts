@@ -1,8 +1,10 @@
 // Returns a unit to the state that it had before `withRollback` made its first change.
 
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { statePath } from '../../script/state-dir.ts';
 import type { Undo } from '../rollback/undo.ts';
 import { disableScript, prelude, stabilityCheck, startScript } from './service-apply.ts';
+import { startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
 import { selectUserManager } from './user-manager.ts';
 
@@ -19,10 +21,20 @@ export function undoService(unit: string, user: string | undefined, reloadComman
   const setUp = lines(manager, prelude(unit), defineSavedState);
   return {
     snapshot: lines(manager, sh`systemctl show -p ActiveState,UnitFileState,InvocationID -- ${unit} 2>/dev/null || :`),
-    revert: lines(setUp, revertScript(unit)),
+    revert: lines(setUp, forgetLoadedContents(unit, user), revertScript(unit)),
     load: lines(setUp, loadScript(unit, reloadCommand)),
   };
 }
+
+/**
+ * A failed restart or reload leaves the start record as it was, although the unit may have loaded the changed files. Without
+ * its digests, the next run loads the restored files if the rollback is interrupted. A finished one restores the record.
+ */
+const forgetLoadedContents = (unit: string, user: string | undefined): Script => sh`
+record=${statePath(startRecordPath(unit, user))} invocation=$(property InvocationID)
+if [ -e "$saved/applied" ] && [ -f "$record" ]; then
+  sed -i -e "1s/^[^ ]*/\${invocation:--}/" -e '2s/:[0-9a-f]*:/:unknown:/g' "$record"
+fi`;
 
 /** This precedes the removal of a new unit file, without which systemd can no longer disable the unit. */
 const revertScript = (unit: string): Script => sh`

@@ -46,6 +46,7 @@ export const {
   file,
   fileContent,
   find,
+  firewallEnabled,
   firewallRule,
   firewallRuleAbsent,
   firstHost,

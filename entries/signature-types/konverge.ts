@@ -39,7 +39,8 @@ export type { FileState, PathState } from '../../lib/resources/files/path-probe.
 export type { ForeignFile } from '../../lib/resources/files/takeover.ts';
 export type { TreeState } from '../../lib/resources/files/tree-probe.ts';
 export type { UnarchiveState } from '../../lib/resources/files/unarchive.ts';
-export type { FirewallRuleAbsentOptions, FirewallState } from '../../lib/resources/firewall/firewall-rule.ts';
+export type { FirewallRuleAbsentOptions } from '../../lib/resources/firewall/firewall-rule.ts';
+export type { FirewallState } from '../../lib/resources/firewall/state.ts';
 export type { GitOptions, GitState } from '../../lib/resources/git/git.ts';
 export type { OnChangeOptions, OnChangeState } from '../../lib/resources/handlers/on-change.ts';
 export type { HttpCheckOptions } from '../../lib/resources/http-check.ts';

@@ -12,6 +12,7 @@ import { withSourceLocation } from './caller.ts';
 import { createLiveContext, type RunState } from './context.ts';
 import { trackPackages } from './declared-packages.ts';
 import type { Emit } from './emit.ts';
+import { holdNotes } from './held-notes.ts';
 import type { ConnectedHost } from './host-pool.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
 import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
@@ -57,9 +58,14 @@ interface RunningPlay extends PlayPosition {
 export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
   const owner = currentRun();
   owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
+  const notes = holdNotes(run, run.abandoned);
   try {
-    return await runInOrder({ ...run, packages: trackPackages(run, plays), turns: createTurns() }, plays);
+    return await runInOrder(
+      { ...run, emit: notes.emit, packages: trackPackages(run, plays), turns: createTurns() },
+      plays,
+    );
   } finally {
+    await notes.release();
     owner.stage = {};
   }
 }

@@ -2,6 +2,7 @@
 
 export { type ComposeOptions, compose, composeAbsent } from './compose/compose.ts';
 export * from './files/index.ts';
+export { type FirewallEnabledOptions, firewallEnabled } from './firewall/firewall-enabled.ts';
 export { type FirewallRuleOptions, firewallRule, firewallRuleAbsent } from './firewall/firewall-rule.ts';
 export { onChange } from './handlers/on-change.ts';
 export { image } from './image.ts';

@@ -166,7 +166,7 @@ function packagesOutput(machine: FakeMachine): string {
 /** A firewall has no rules. It is installed if its package is, and active if its unit is running. */
 function firewallOutput(machine: FakeMachine): string {
   const isActive = (name: string): boolean => machine.unit(name)?.running === true;
-  const ufw = `${isActive('ufw') ? 'active' : 'inactive'}\nIPV6=yes\n`;
+  const ufw = `${isActive('ufw') ? 'active\nENABLED=yes' : 'inactive'}\nIPV6=yes\n`;
   const firewalld = `public\n${isActive('firewalld') ? '\n[runtime]\npublic\n' : ''}\n[permanent]\npublic\n`;
   return formatSections({
     login: '\n',

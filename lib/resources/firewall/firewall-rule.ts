@@ -1,33 +1,35 @@
-import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { parseNetwork } from '../../core/ip.ts';
-import { batchable } from '../../script/batch.ts';
-import { sections } from '../../script/sections.ts';
-import { lines, sh } from '../../script/sh.ts';
-import { rootStateDir } from '../../script/state-dir.ts';
-import type { Change, Probe, Resource } from '../contract.ts';
+import type { AnyResource, Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
-import { nonEmptyLines } from '../parse.ts';
-import { withQuery } from '../query.ts';
+import { type Note, withId } from '../note-ids.ts';
+import { undoneBy } from '../rollback/undo.ts';
 import { firewallRuleSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { describeExceptions, describeOverridden, describeWider, type Entry } from './effect.ts';
+import { describeExceptions, describeOverridden, describeWider } from './effect.ts';
 import { planFirewalld } from './firewalld.ts';
-import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
-import { parseIptables, publishedPortsProbe } from './iptables.ts';
 import type { Plan } from './plan.ts';
 import {
   appliesToLogin,
+  describeLogin,
   formatPortRange,
   type LoginConnection,
-  parseLoginConnection,
   parsePortRange,
   type Rule,
   toNetwork,
 } from './rule.ts';
-import { parseUfw, planUfw, type UfwState, ufwProbe } from './ufw.ts';
+import {
+  ambiguityError,
+  checkSelection,
+  type Firewall,
+  type FirewallState,
+  firewallProbe,
+  notInstalledError,
+  select,
+} from './state.ts';
+import { listUnfinished, stepsScript, undoSteps } from './steps.ts';
+import { planUfw } from './ufw.ts';
 
 export interface FirewallRuleAbsentOptions {
   /** The source: an address or a network. Default: any. */
@@ -43,21 +45,8 @@ export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
   readonly action?: 'allow' | 'deny' | 'reject';
 }
 
-export interface FirewallState {
-  /** False without root. */
-  readonly isReadable: boolean;
-  readonly login: LoginConnection | undefined;
-  /** The markers of changes to ufw that were interrupted. */
-  readonly unfinished: readonly string[];
-  /** The ports that Docker publishes. */
-  readonly published: readonly Entry[];
-  /** Undefined if it is not installed. */
-  readonly ufw: UfwState | undefined;
-  readonly firewalld: FirewalldState | undefined;
-}
-
 /**
- * Allows or blocks incoming traffic to a port, with ufw or firewalld. It does not turn the firewall on. A note
+ * Allows or blocks incoming traffic to a port, with ufw or firewalld. `firewallEnabled` turns the firewall on. A note
  * names each other rule that decides some of this traffic differently.
  * @throws BadInput for an invalid option; Refused if the rule would block this run's SSH login
  * @example
@@ -84,8 +73,6 @@ export function firewallRuleAbsent(port: string, options: FirewallRuleAbsentOpti
   return ruleResource('firewallRuleAbsent', toRule(`firewallRuleAbsent ${port}`, port, options), options.firewall);
 }
 
-type Firewall = FirewallRuleOptions['firewall'];
-
 function toRule(title: string, port: string, { from, firewall, zone }: FirewallRuleAbsentOptions): Rule {
   const invalid = (what: string, fix: string): KonvergeError => badInput(`${title}: ${what}`, { fix });
   const [, ports = '', protocol = ''] = /^(\d+(?:-\d+)?)\/(tcp|udp)$/.exec(port) ?? [];
@@ -103,65 +90,36 @@ function toRule(title: string, port: string, { from, firewall, zone }: FirewallR
       `${from} has host bits set`,
       `write ${network} for the network, or the address without a prefix length`,
     );
-  if (firewall !== undefined && !['ufw', 'firewalld'].includes(firewall))
-    throw invalid(`unknown firewall '${firewall}'`, "use 'ufw' or 'firewalld'");
-  if (zone !== undefined && !/^\w[\w/-]*$/.test(zone))
-    throw invalid(`'${zone}' is not the name of a zone`, 'use a name from `firewall-cmd --get-zones`');
+  checkSelection(title, firewall, zone);
   return { ...range, protocol, from: network, zone, action: undefined };
 }
-
-/** ufw writes its files before it loads a rule. A marker in this directory shows that it may not have got that far. */
-const markerDir = `${rootStateDir}/firewall`;
-
-const firewallSections = sections(
-  'firewall',
-  {
-    login: sh`[ "$(id -u)" = 0 ] || exit 0
-printf '%s\n' "$KONVERGE_LOGIN_CONNECTION"`,
-    unfinished: sh`[ ! -d ${markerDir} ] || ls ${markerDir}`,
-    published: publishedPortsProbe,
-    ufw: ufwProbe,
-    firewalld: firewalldProbe,
-  },
-  (output): FirewallState => ({
-    isReadable: output('login') !== '',
-    login: parseLoginConnection(output('login')),
-    unfinished: nonEmptyLines(output('unfinished')),
-    published: parseIptables(output('published')),
-    ufw: parseUfw(output('ufw')),
-    firewalld: parseFirewalld(output('firewalld')),
-  }),
-);
-
-/** Every rule reads the whole firewall, so the rules of a round trip share one answer. */
-const sharedScript = batchable<Rule>(
-  () => firewallSections.script,
-  (rules) => ({ script: firewallSections.script, answers: (output) => rules.map(() => output) }),
-);
 
 const formatPort = (rule: Rule): string => `${formatPortRange(rule)}/${rule.protocol}`;
 
 const formatId = (rule: Rule): string =>
   `${formatPort(rule)}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
 
-function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> {
+const ruleKey = Symbol('rule');
+
+interface WithRule {
+  readonly [ruleKey]?: Rule;
+}
+
+/** Returns undefined unless the resource is a `firewallRule` or a `firewallRuleAbsent`. */
+export const ruleOf = (resource: AnyResource & WithRule): Rule | undefined => resource[ruleKey];
+
+function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> & WithRule {
   const id = formatId(rule);
-  const marker = hash('sha256', id);
-  const probe: Probe<FirewallState> = {
-    script: sharedScript(rule),
-    parse: firewallSections.parse,
-    ...notesFrom((state: FirewallState) =>
-      listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall, marker)),
-    ),
-  };
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
   return {
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: withQuery({ kind: 'firewall' }, probe),
+    probe: firewallProbe(id, (state) =>
+      listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall)),
+    ),
     diff(state): readonly Change[] {
-      const plan = planFor(state, rule, firewall, marker);
+      const plan = planFor(state, rule, firewall);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];
       if (plan === undefined) return [{ path: `add rule ${rule.action}` }];
       const condition = plan.endsLogin ? { dependsOn: 'an earlier rule that admits this SSH login' } : {};
@@ -169,51 +127,33 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     },
     refuse: (state) => lockoutError(id, rule, state.login) ?? ambiguityError(state, firewall),
     async apply(host, state) {
-      const plan = planFor(state, rule, firewall, marker);
-      if (plan === undefined) {
-        throw refused(`${firewall ?? 'a firewall'} is not installed`, {
-          fix: `install ${firewall ?? 'ufw or firewalld'} first, for example with pkg()`,
-        });
-      }
+      const plan = planFor(state, rule, firewall);
+      if (plan === undefined) throw notInstalledError(firewall);
       // Not in `refuse`, which runs before an earlier rule of the same call has admitted the login.
       if (plan.endsLogin) {
         throw refused(`removing ${id} would lock out ${describeLogin(state.login)}`, {
           fix: `admit it first, for example with firewallRule('${state.login?.port}/tcp', { from: '${state.login?.client}' })`,
         });
       }
-      const steps = lines(...plan.steps.map(({ script }) => sh`${script} || exit`));
-      const path = `${markerDir}/${marker}`;
-      const marked = sh`mkdir -p ${markerDir} && : >${path} || exit
-${steps}
-rm ${path}`;
-      await host.run(select(state, firewall) === 'ufw' ? marked : steps, { what: `change the firewall for ${id}` });
+      await host.run(stepsScript(select(state, firewall), id, plan.steps), { what: `change the firewall for ${id}` });
     },
     evidence: evidenceOf(rule),
     manages: { [`firewall ${id}`]: rule.action ?? 'absent' },
+    ...undoneBy((state: FirewallState) =>
+      undoSteps(select(state, firewall), planFor(state, rule, firewall)?.steps ?? []),
+    ),
+    [ruleKey]: rule,
   };
 }
 
-/** Lists the firewalls that are active, or else those that are installed. */
-function listCandidates(state: FirewallState): readonly NonNullable<Firewall>[] {
-  const installed = (['ufw', 'firewalld'] as const).filter((name) => state[name] !== undefined);
-  const active = installed.filter((name) => state[name]?.isActive);
-  return active.length > 0 ? active : installed;
-}
-
-export const select = (state: FirewallState, given: Firewall): Firewall => given ?? listCandidates(state)[0];
-
 /** Returns undefined if the firewall is not installed. */
-function planFor(state: FirewallState, rule: Rule, firewall: Firewall, marker: string): Plan | undefined {
-  const { ufw, firewalld, login, unfinished } = state;
+function planFor(state: FirewallState, rule: Rule, firewall: Firewall): Plan | undefined {
+  const { ufw, firewalld, login } = state;
   if (select(state, firewall) === 'firewalld') return firewalld && planFirewalld(firewalld, rule, login);
   if (ufw === undefined) return undefined;
   const plan = planUfw(ufw, rule, login);
-  const reload = { what: 'reload ufw after an interrupted change', script: sh`ufw reload` };
-  return unfinished.includes(marker) ? { ...plan, steps: [reload, ...plan.steps] } : plan;
+  return { ...plan, steps: [...listUnfinished(state, formatId(rule)), ...plan.steps] };
 }
-
-const describeLogin = (login: LoginConnection | undefined): string =>
-  `this SSH login, from ${login?.client} to port ${login?.port}`;
 
 function lockoutError(id: string, rule: Rule, login: LoginConnection | undefined): KonvergeError | undefined {
   const isBlocking = rule.action === 'deny' || rule.action === 'reject';
@@ -223,18 +163,13 @@ function lockoutError(id: string, rule: Rule, login: LoginConnection | undefined
   });
 }
 
-function ambiguityError(state: FirewallState, given: Firewall): KonvergeError | undefined {
-  if (given !== undefined || listCandidates(state).length < 2) return undefined;
-  return refused(`ufw and firewalld are both ${state.ufw?.isActive === true ? 'active' : 'installed and inactive'}`, {
-    fix: "set firewall: 'ufw' or firewall: 'firewalld'",
-  });
-}
-
 /** Says why traffic may not get the result that a rule declares, once the rule is in place. */
 function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: Plan | undefined): readonly Note[] {
   if (firewall === undefined || plan === undefined || plan.steps.length > 0) return [];
   const inactive =
-    state[firewall]?.isActive === false ? [`${firewall} is not active, so its rules have no effect yet`] : [];
+    state[firewall]?.isActive === false
+      ? [`${firewall} is not active, so its rules have no effect yet; turn it on with firewallEnabled()`]
+      : [];
   const entries = [...state.published, ...plan.entries];
   const forRule = (id: string, texts: readonly string[]): readonly Note[] =>
     [...new Set(texts)].map((text) => ({ id, text: `${formatId(rule)}: ${text}` }));

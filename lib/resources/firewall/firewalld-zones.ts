@@ -42,6 +42,11 @@ export interface Zone {
   /** What its services and protocols admit. */
   readonly services: readonly Entry[];
   readonly target: readonly Entry[];
+  /** As `--set-target` takes it. */
+  readonly targetName: string;
+  readonly protocols: readonly string[];
+  /** Set if its ICMP blocks name the only types that it admits. */
+  readonly invertsIcmpBlocks: boolean;
 }
 
 type Zones = ReadonlyMap<string, Zone>;
@@ -115,6 +120,9 @@ function parseZone(name: string, rows: readonly string[], portsOf: PortsOf): Zon
       ...words('protocols').flatMap((protocol) => admit(`protocol ${protocol}`, { ...allTraffic, protocol })),
     ],
     target: field('target:') === 'ACCEPT' ? admit('target ACCEPT', allTraffic) : [],
+    targetName: field('target:') ?? 'default',
+    protocols: words('protocols'),
+    invertsIcmpBlocks: field('icmp-block-inversion:') === 'yes',
   };
 }
 

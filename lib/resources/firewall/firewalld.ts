@@ -1,10 +1,10 @@
 // A rule that allows any source is a port of the zone. Every other one is a rich rule: firewalld.richlanguage(5).
 
 import { familyOf } from '../../core/ip.ts';
-import { sh } from '../../script/sh.ts';
 import { admitsLogin, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
+import { type Edit, listConfigurations, toSteps } from './firewalld-edits.ts';
 import { emptyZone, type FirewalldState, type RichRule, verbs, type Zone } from './firewalld-zones.ts';
-import type { Plan, Step } from './plan.ts';
+import type { Plan } from './plan.ts';
 import {
   type Action,
   appliesToLogin,
@@ -22,25 +22,10 @@ function formatRichRule(rule: Traffic, action: Action): string {
   return `rule ${source}port port="${formatPortRange(rule)}" protocol="${protocol}" ${verbs[action]}`;
 }
 
-/** Changes the permanent configuration and the running one separately, because a reload would drop other runtime rules. */
 export function planFirewalld(state: FirewalldState, rule: Rule, login: LoginConnection | undefined): Plan {
   const name = rule.zone ?? state.defaultZone;
-  const saved = state.isActive ? ['firewall-cmd', '--permanent'] : ['firewall-offline-cmd'];
-  const configurations = [
-    { label: 'permanent', program: saved, zones: state.permanent },
-    ...(state.isActive ? [{ label: 'runtime', program: ['firewall-cmd'], zones: state.runtime }] : []),
-    // A zone that does not exist yet has no rules. If it is still missing later, firewalld reports that.
-  ].map((configuration) => ({ ...configuration, zone: configuration.zones.get(name) ?? emptyZone(name) }));
-  const steps = configurations.flatMap(({ label, program, zone }) =>
-    listEdits(zone, rule, state.isActive).map(
-      ({ what, calls }): Step => ({
-        what: `${what} in zone ${name} (${label})`,
-        script: calls
-          .map((options) => sh`${program} ${`--zone=${name}`} ${options}`)
-          .reduce((a, b) => sh`${a} && ${b}`),
-      }),
-    ),
-  );
+  const configurations = listConfigurations(state, name);
+  const steps = configurations.flatMap((each) => toSteps(each, listEdits(each.zone, rule, state.isActive)));
   const zones = state.isActive ? state.runtime : state.permanent;
   const zone = zones.get(name) ?? emptyZone(name);
   const others = [...zones.values()].filter((other) => other !== zone);
@@ -53,7 +38,7 @@ export function planFirewalld(state: FirewalldState, rule: Rule, login: LoginCon
 }
 
 /** Lists a zone's entries in the order in which they apply. */
-function listEntries({ name, ports, rules, services, target }: Zone): readonly Entry[] {
+export function listEntries({ name, ports, rules, services, target }: Zone): readonly Entry[] {
   const select = (isSelected: (rule: RichRule) => boolean): readonly Entry[] =>
     rules
       .filter(isSelected)
@@ -69,7 +54,7 @@ function listEntries({ name, ports, rules, services, target }: Zone): readonly E
 }
 
 /** A zone with sources decides their traffic, before the zone of the interface does. */
-const listSourceEntries = (zone: Zone): readonly Entry[] =>
+export const listSourceEntries = (zone: Zone): readonly Entry[] =>
   zone.sources.flatMap((source) => {
     const from = toNetwork(source);
     if (from === undefined) return [];
@@ -99,12 +84,6 @@ const formatPort = (range: PortRange, { protocol }: Traffic): string => `${forma
 
 const isRange = ({ first, last }: PortRange): boolean => first <= last;
 
-interface Edit {
-  readonly what: string;
-  /** The options of each call of firewalld's program. */
-  readonly calls: readonly (readonly string[])[];
-}
-
 /** Additions come first, so that traffic is never without a rule. */
 function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   const { action } = rule;
@@ -118,7 +97,7 @@ function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   if (action === undefined) return [...open.map((port) => closePort(port, rule, isActive)), ...removals];
   if (found.some((other) => other.action === action && other.isPlain)) return removals;
   if (action === 'allow' && rule.from === undefined)
-    return covers(open, rule) ? removals : [portEdit('add', rule, rule), ...removals];
+    return covers(open, rule) ? removals : [openPort(open, rule), ...removals];
   return [{ what: `add rule ${action}`, calls: [[`--add-rich-rule=${formatRichRule(rule, action)}`]] }, ...removals];
 }
 
@@ -135,6 +114,12 @@ const covers = (ranges: readonly PortRange[], rule: Rule): boolean =>
 function portEdit(verb: string, range: PortRange, rule: Rule): Edit {
   const port = formatPort(range, rule);
   return { what: `${verb} port ${port}`, calls: [[`--${verb}-port=${port}`]] };
+}
+
+/** firewalld joins the range with those that are `open`, so its removal closes parts of them too. */
+function openPort(open: readonly Traffic[], rule: Rule): Edit {
+  const reopening = open.map((port) => [`--add-port=${formatPort(port, rule)}`]);
+  return { ...portEdit('add', rule, rule), inverse: [[`--remove-port=${formatPort(rule, rule)}`], ...reopening] };
 }
 
 /**

@@ -5,6 +5,8 @@ export interface Step {
   /** The change line. */
   readonly what: string;
   readonly script: Script;
+  /** Its inverse, which must also succeed if the step has not run. ufw's files are restored instead. */
+  readonly undo?: Script | undefined;
 }
 
 /** How one firewall gets to the desired state. */

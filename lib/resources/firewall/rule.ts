@@ -58,3 +58,6 @@ export function parseLoginConnection(text: string): LoginConnection | undefined 
   const [, client, port] = /^(?:::ffff:(?=\d+\.))?([^\s%]+)\S* \d+ \S+ (\d+)$/.exec(text.trim()) ?? [];
   return client === undefined ? undefined : { client, port: Number(port) };
 }
+
+export const describeLogin = (login: LoginConnection | undefined): string =>
+  `this SSH login, from ${login?.client} to port ${login?.port}`;

@@ -32,6 +32,7 @@ import { listPositions } from './ufw-positions.ts';
 export const ufwProbe: Script = sh`if command -v ufw >/dev/null; then
   if ${ufwIsActive}; then echo active; ${beforeUfwProbe}; else echo inactive; fi
   grep -hs -e '^IPV6=' -e '^DEFAULT_INPUT_POLICY=' /etc/default/ufw
+  grep -hs '^ENABLED=' /etc/ufw/ufw.conf
   grep -hs '^### tuple ###' /etc/ufw/user.rules /etc/ufw/user6.rules
   [ -e /proc/sys/net/ipv6 ] || echo 'no IPv6'
 fi`;
@@ -54,6 +55,9 @@ interface UfwRule {
 
 export interface UfwState {
   readonly isActive: boolean;
+  /** Whether its unit loads the rules at boot. */
+  readonly isEnabled: boolean;
+  readonly incoming: Action;
   readonly hasIpv6: boolean;
   /** What applies before the rules. */
   readonly before: readonly Entry[];
@@ -62,19 +66,23 @@ export interface UfwState {
   readonly policy: readonly Entry[];
 }
 
+const policies: Readonly<Record<string, Action>> = { ACCEPT: 'allow', REJECT: 'reject' };
+
 export function parseUfw(output: string): UfwState | undefined {
   if (output === '') return undefined;
-  const acceptsByDefault = /^DEFAULT_INPUT_POLICY=["']?accept/im.test(output);
+  const incoming = policies[/^DEFAULT_INPUT_POLICY=["']?(\w+)/im.exec(output)?.[1]?.toUpperCase() ?? ''] ?? 'deny';
   const tuples = [...output.matchAll(/^### tuple ### (.*?)(?: comment=(\w*))?\s*$/gm)];
   const positions = listPositions(tuples.map(([, tuple = '']) => tuple.split(' ')));
   return {
     isActive: output.startsWith('active'),
+    isEnabled: /^ENABLED=["']?yes/im.test(output),
+    incoming,
     hasIpv6: /^IPV6=["']?yes/im.test(output) && !/^no IPv6$/m.test(output),
     before: parseIptables(output),
     rules: tuples.flatMap(([, tuple = '', hex = ''], i) =>
       parseTuple(tuple, Buffer.from(hex, 'hex').toString(), positions[i]),
     ),
-    policy: acceptsByDefault ? toEntries("ufw's default policy", 'allow', allTraffic) : [],
+    policy: incoming === 'allow' ? toEntries("ufw's default policy", 'allow', allTraffic) : [],
   };
 }
 

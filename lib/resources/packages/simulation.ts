@@ -13,7 +13,7 @@ export type Simulation = (isFresh: boolean) => Promise<readonly PlannedPackage[]
 
 /** The kinds of resources that have no effect on which packages can be installed. */
 const unrelatedKinds =
-  /^(?:user|group|authorizedKeys|service|timer|cronJob|firewallRule|sysctls|kernelModule|swapOff|hostname|timezone)/;
+  /^(?:user|group|authorizedKeys|service|timer|cronJob|firewallRule|firewallEnabled|sysctls|kernelModule|swapOff|hostname|timezone)/;
 const commandKinds = ['command', 'output', 'onChange', 'mount'];
 
 function mayAffectPackages({ kind, id }: AnyResource): boolean {

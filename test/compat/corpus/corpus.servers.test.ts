@@ -11,7 +11,8 @@ import { programSets, programs } from './project/programs/index.ts';
 compareCorpus('changed releases');
 
 /** The first four change containers or packet rules, which the layers of files do not cover. The oldest releases lack the others. */
-const notComparable = 'compose composeAbsent firewallRule firewallRuleAbsent membershipAbsent unitAbsent';
+const notComparable =
+  'compose composeAbsent firewallEnabled firewallRule firewallRuleAbsent membershipAbsent unitAbsent';
 
 test('the corpus uses every resource and probe whose result is in files', () => {
   const folder = join(import.meta.dirname, 'project/programs');

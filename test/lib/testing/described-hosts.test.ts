@@ -213,6 +213,11 @@ it.each(['ufw', 'firewalld'])('firewallRule runs on a host that has or gets %s',
   await expect(changed({}, rule)).rejects.toThrow('not installed');
 });
 
+it.each(['ufw', 'firewalld'])('firewallEnabled runs on a host that gets %s', async (name) => {
+  expect(await changed({}, k.pkg(name), k.firewallEnabled())).toEqual([`pkg ${name}`, 'firewallEnabled incoming']);
+  await expect(changed({}, k.firewallEnabled())).rejects.toThrow('not installed');
+});
+
 it('a drop-in keeps a name that ends in .conf, with a note', async () => {
   const dropIn = k.unit('app.service', { dropIn: 'x.conf', content: '[Unit]\n' });
   const { notes } = await fakeHosts({ hosts, state: { units: { app: {} } } }).run(ensuring(dropIn), 'a');

@@ -1,0 +1,38 @@
+// Gives a provisional note at the end of the run, if it is still true then.
+
+import { abortable } from '../core/async.ts';
+import { type ProvisionalNote, provisionalNotes } from '../resources/provisional-notes.ts';
+import { historyOf, type RunState } from './context.ts';
+import type { Emit } from './emit.ts';
+
+export interface HeldNotes {
+  readonly emit: Emit;
+  /** Never rejects. */
+  release(): Promise<void>;
+}
+
+export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
+  /** By event, because many resources of a role may give the same note. */
+  const held = new Map<string, () => Promise<void>>();
+  return {
+    emit(event) {
+      const note = event.type === 'note' ? provisionalNotes.get(event.id) : undefined;
+      if (event.type !== 'note' || note === undefined) return run.emit(event);
+      held.set(JSON.stringify(event), async () => {
+        const isDropped = await abortable(isUntrue(run, event.host, note), abandoned).catch(() => false);
+        if (!isDropped) run.emit(event);
+      });
+    },
+    release: async () => void (await Promise.all([...held.values()].map((give) => give()))),
+  };
+}
+
+async function isUntrue(run: RunState, host: string, note: ProvisionalNote): Promise<boolean> {
+  const { changes } = historyOf(run.history, host, host);
+  if (changes.some(({ resource }) => note.settings.some((name) => resource.manages?.[name] === 'true'))) return true;
+  if (run.check || changes.length === 0 || run.failedHosts?.has(host) === true) return false;
+
+  const connected = await run.pool.find(host);
+  const [result] = (await connected?.session.run([note.isUntrue.script], { repeatable: true })) ?? [];
+  return result?.code === 0 && note.isUntrue.parse(result.stdout);
+}

@@ -1,0 +1,111 @@
+// The probe that all firewall resources share, and the choice between ufw and firewalld.
+
+import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { batchable } from '../../script/batch.ts';
+import { sections } from '../../script/sections.ts';
+import { sh } from '../../script/sh.ts';
+import { rootStateDir } from '../../script/state-dir.ts';
+import type { Probe } from '../contract.ts';
+import { type Note, notesFrom } from '../note-ids.ts';
+import { nonEmptyLines } from '../parse.ts';
+import { withQuery } from '../query.ts';
+import type { Entry } from './effect.ts';
+import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
+import { parseIptables, publishedPortsProbe } from './iptables.ts';
+import { type LoginConnection, parseLoginConnection } from './rule.ts';
+import { parseUfw, type UfwState, ufwProbe } from './ufw.ts';
+
+export type Firewall = 'ufw' | 'firewalld' | undefined;
+
+export interface FirewallState {
+  /** False without root. */
+  readonly isReadable: boolean;
+  readonly login: LoginConnection | undefined;
+  /** The markers of changes to ufw that were interrupted. */
+  readonly unfinished: readonly string[];
+  /** The ports that Docker publishes. */
+  readonly published: readonly Entry[];
+  /** What `systemctl is-enabled` prints for each installed firewall. Empty without systemd. */
+  readonly unitFiles?: Readonly<Record<string, string | undefined>>;
+  /** The running units that a start of firewalld would stop. */
+  readonly conflicts?: readonly string[];
+  /** Undefined if it is not installed. */
+  readonly ufw: UfwState | undefined;
+  readonly firewalld: FirewalldState | undefined;
+}
+
+/** ufw writes its files before it loads a rule. A marker in this directory shows that it may not have got that far. */
+export const markerDir = `${rootStateDir}/firewall`;
+
+const firewallSections = sections(
+  'firewall',
+  {
+    login: sh`[ "$(id -u)" = 0 ] || exit 0
+printf '%s\n' "$KONVERGE_LOGIN_CONNECTION"`,
+    unfinished: sh`[ ! -d ${markerDir} ] || ls ${markerDir}`,
+    published: publishedPortsProbe,
+    unitFiles: sh`for name in ufw firewalld; do
+  ! command -v "$name" >/dev/null || echo "$name $(systemctl is-enabled "$name.service" 2>/dev/null)"
+done`,
+    conflicts: sh`command -v firewalld >/dev/null || exit 0
+for unit in $(systemctl show --value -p Conflicts firewalld.service 2>/dev/null); do
+  ! systemctl is-active --quiet "$unit" || echo "$unit"
+done`,
+    ufw: ufwProbe,
+    firewalld: firewalldProbe,
+  },
+  (output): FirewallState => ({
+    isReadable: output('login') !== '',
+    login: parseLoginConnection(output('login')),
+    unfinished: nonEmptyLines(output('unfinished')),
+    published: parseIptables(output('published')),
+    unitFiles: Object.fromEntries(nonEmptyLines(output('unitFiles')).map((line) => line.split(' '))),
+    conflicts: nonEmptyLines(output('conflicts')),
+    ufw: parseUfw(output('ufw')),
+    firewalld: parseFirewalld(output('firewalld')),
+  }),
+);
+
+/** Every resource reads the whole firewall, so those of a round trip share one answer. */
+const sharedScript = batchable<string>(
+  () => firewallSections.script,
+  (ids) => ({ script: firewallSections.script, answers: (output) => ids.map(() => output) }),
+);
+
+export const firewallProbe = (
+  id: string,
+  listNotes: (state: FirewallState) => readonly Note[] = () => [],
+): Probe<FirewallState> =>
+  withQuery({ kind: 'firewall' }, { script: sharedScript(id), parse: firewallSections.parse, ...notesFrom(listNotes) });
+
+/** @throws BadInput */
+export function checkSelection(title: string, firewall: Firewall, zone: string | undefined): void {
+  if (firewall !== undefined && !['ufw', 'firewalld'].includes(firewall))
+    throw badInput(`${title}: unknown firewall '${firewall}'`, { fix: "use 'ufw' or 'firewalld'" });
+  if (zone !== undefined && !/^\w[\w/-]*$/.test(zone)) {
+    throw badInput(`${title}: '${zone}' is not the name of a zone`, {
+      fix: 'use a name from `firewall-cmd --get-zones`',
+    });
+  }
+}
+
+/** Lists the firewalls that are active, or else those that are installed. */
+function listCandidates(state: FirewallState): readonly NonNullable<Firewall>[] {
+  const installed = (['ufw', 'firewalld'] as const).filter((name) => state[name] !== undefined);
+  const active = installed.filter((name) => state[name]?.isActive);
+  return active.length > 0 ? active : installed;
+}
+
+export const select = (state: FirewallState, given: Firewall): Firewall => given ?? listCandidates(state)[0];
+
+export function ambiguityError(state: FirewallState, given: Firewall): KonvergeError | undefined {
+  if (given !== undefined || listCandidates(state).length < 2) return undefined;
+  return refused(`ufw and firewalld are both ${state.ufw?.isActive === true ? 'active' : 'installed and inactive'}`, {
+    fix: "set firewall: 'ufw' or firewall: 'firewalld'",
+  });
+}
+
+export const notInstalledError = (firewall: Firewall): KonvergeError =>
+  refused(`${firewall ?? 'a firewall'} is not installed`, {
+    fix: `install ${firewall ?? 'ufw or firewalld'} first, for example with pkg()`,
+  });

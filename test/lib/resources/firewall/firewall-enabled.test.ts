@@ -1,0 +1,114 @@
+import { expect, test } from 'vitest';
+import {
+  type AnyResource,
+  type Ensurable,
+  type FirewallEnabledOptions,
+  file,
+  firewallEnabled,
+  firewallRule,
+  firewallRuleAbsent,
+  service,
+  tasks,
+  withRollback,
+} from '../../../../lib/index.ts';
+import { formatSections } from '../../../../lib/script/sections.ts';
+import { host } from '../../../../lib/testing/hosts.ts';
+import { fakeHosts } from '../../../../lib/testing/test-hosts.ts';
+import { noPriorChanges } from '../../../support/resource-harness.ts';
+
+type Outputs = Record<string, string>;
+
+const outputOf = (outputs: Outputs) =>
+  Buffer.from(formatSections({ login: '10.0.0.5 50000 10.0.0.1 22\n', ...outputs }));
+const ufw = (text: string) => ({ ufw: `${text}\n` });
+const ssh = '/usr/lib/firewalld/services/ssh.xml:<port protocol="tcp" port="22"/>';
+const stopped = (rows = '') => ({ firewalld: `public\n${ssh}\n[permanent]\npublic\n${rows}\n` });
+const running = (runtime: string, permanent = runtime) => ({
+  firewalld: `public\ndefault dev eth0\n${ssh}\n[runtime]\npublic\n${runtime}\n[permanent]\npublic\n${permanent}\n`,
+});
+const dropRule = '  rule priority="32767" drop';
+
+test.each<[Outputs, FirewallEnabledOptions, string[]]>([
+  [ufw('active\nENABLED=yes'), {}, []],
+  [ufw('active\nENABLED=no'), {}, ['turn on ufw']],
+  [ufw('active\nENABLED=yes\nDEFAULT_INPUT_POLICY="REJECT"'), {}, ['set default policy deny']],
+  [
+    { ...ufw('inactive\nENABLED=yes'), unitFiles: 'ufw masked\n' },
+    {},
+    ['turn on ufw', 'unmask ufw.service', 'enable ufw.service'],
+  ],
+  [stopped(), { incoming: 'reject' }, ['start firewalld']],
+  [stopped(), {}, ['keep admitting ICMP (permanent)', 'set default policy deny (permanent)', 'start firewalld']],
+  [stopped('  icmp-block-inversion: yes'), {}, ['set default policy deny (permanent)', 'start firewalld']],
+  [running('  target: %%REJECT%%'), { incoming: 'reject' }, []],
+  [running(dropRule, '  target: DROP'), {}, []],
+  [
+    running(dropRule, '  target: DROP'),
+    { incoming: 'reject' },
+    ['set default policy reject (permanent)', 'remove default rule deny (runtime)'],
+  ],
+])('the changes for %j and %j', (outputs, options, expected) => {
+  const [resource] = firewallEnabled(options);
+  const changes = resource.diff(resource.probe.parse(outputOf(outputs)), noPriorChanges);
+  expect(changes.map(({ path }) => path.replace(' in zone public', ''))).toEqual(expected);
+});
+
+/** A stub whose commands print the probe's output. */
+const stubHost = (outputs: Outputs, notes: string[] = []) => ({
+  host: 'web1',
+  run: async () => ({ code: 0, stdout: outputOf(outputs), stderr: Buffer.alloc(0), ms: 0 }),
+  upload: () => expect.unreachable(),
+  note: (_: string, id: string) => void notes.push(id),
+});
+
+test.each<[string, Outputs, FirewallEnabledOptions, AnyResource[], boolean]>([
+  ['no rule', ufw('inactive'), {}, [], true],
+  ['an earlier rule', ufw('inactive'), {}, [firewallRule('22/tcp')], false],
+  ['an earlier rule for others', ufw('inactive'), {}, [firewallRule('22/tcp', { from: '10.1.0.0/16' })], true],
+  ['a rule on the host', ufw('inactive\n### tuple ### limit tcp 22 0.0.0.0/0 any 0.0.0.0/0 in'), {}, [], false],
+  ['a policy that admits', ufw('inactive'), { incoming: 'allow' }, [], false],
+  ['the service ssh', stopped('  services: ssh'), {}, [], false],
+  ['a target that is replaced', running('  target: ACCEPT'), {}, [], true],
+  ['an interface in another zone', running('trusted\n  target: ACCEPT\n  interfaces: eth0'), {}, [], false],
+])('--check and the login, with %s', async (_, outputs, options, earlier, isNoted) => {
+  const notes: string[] = [];
+  await firewallEnabled(options)[0].explain?.(stubHost(outputs, notes), [], { check: true, earlier });
+  expect(notes).toEqual(isNoted ? ['firewall-blocks-login'] : []);
+});
+
+test('firewalld is not started if that would stop nftables.service', async () => {
+  const outputs = { ...stopped(), conflicts: 'nftables.service\n' };
+  const [resource] = firewallEnabled();
+  const applying = resource.apply(stubHost(outputs), resource.probe.parse(outputOf(outputs)), noPriorChanges);
+  await expect(applying).rejects.toThrow('starting firewalld would stop nftables.service');
+});
+
+test.each([{ incoming: 'drop' }, { firewall: 'pf' }, { zone: '--panic-on' }])('%j is refused', (options) => {
+  expect(() => Reflect.apply(firewallEnabled, undefined, [options])).toThrow(/^firewallEnabled: /);
+});
+
+const described = (name: string, checks = {}) =>
+  fakeHosts({ hosts: [host('web1', '192.0.2.31')], state: { packages: [name], units: { [name]: {} }, checks } });
+const inTurn = (...calls: Ensurable[]) =>
+  tasks('firewall', async ({ ensure }) => {
+    for (const resources of calls) await ensure(resources);
+  });
+
+test('a failed login rolls back the firewall, and the rest of a surrounding withRollback', async () => {
+  const run = (resources: Ensurable) => described('ufw', { 'a new login works': false }).run(inTurn(resources), 'web1');
+  await expect(run(firewallEnabled())).rejects.toThrow('rolled back firewallEnabled incoming');
+  await expect(
+    run(withRollback(firewallRule('80/tcp'), file('/etc/a', { content: '' }), firewallEnabled())),
+  ).rejects.toThrow('rolled back firewallRule 80/tcp, file /etc/a, firewallEnabled incoming');
+});
+
+test.each<[string, Ensurable, boolean]>([
+  ['ufw', [], true],
+  ['ufw', file('/etc/a', { content: '' }), true],
+  ['ufw', firewallEnabled(), false],
+  ['firewalld', service('firewalld', { running: true }), false],
+])('the note of an inactive %s depends on the later steps: %#', async (name, later, isNoted) => {
+  const { notes } = await described(name).run(inTurn(firewallRuleAbsent('80/tcp'), later), 'web1');
+  const text = `${name} is not active, so its rules have no effect yet; turn it on with firewallEnabled()`;
+  expect(notes).toEqual(isNoted ? [expect.stringContaining(text)] : []);
+});

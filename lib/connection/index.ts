@@ -11,6 +11,7 @@ export type { RunOptions, Session } from './session.ts';
 export { type ConnectionSetting, listConnectionSettings } from './ssh/effective-settings.ts';
 export { findLockedKeys, type LockedKey } from './ssh/locked-keys.ts';
 export { isLoginRejected } from './ssh/login-error.ts';
+export { newLoginSettings } from './ssh/new-login.ts';
 export type { ConnectOptions, Target } from './target.ts';
 
 /**

@@ -145,7 +145,7 @@ async function withFacts(
     host,
     session,
     unprivileged: first.unprivileged,
-    logIn: createLogIn(host, (target, options) => openHostSession(target, { ...connection, ...options })),
+    logIn: createLogIn(host, openHostSession, connection),
     get facts() {
       return facts;
     },

@@ -1,7 +1,7 @@
 // Opens a connection of its own for `loginCheck`, because an existing one survives most changes that end the login.
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type ConnectOptions, isLoginRejected, type Session } from '../../connection/index.ts';
+import { type ConnectOptions, isLoginRejected, newLoginSettings, type Session } from '../../connection/index.ts';
 import { asKonvergeError, commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { currentRun } from '../../core/run.ts';
@@ -21,29 +21,34 @@ type Connect = (host: Host, options: ConnectOptions) => Promise<Session>;
 /** sshd may need a moment after its reload. Five attempts stay below the six at which `ufw limit` blocks a client. */
 const pauseSeconds = [1, 2, 4, 8];
 
+const keepaliveSeconds = 10;
+
 export const createLogIn =
-  (host: Host, connect: Connect): LogIn =>
+  (host: Host, connect: Connect, shared: ConnectOptions = {}): LogIn =>
   async ({ port, user, seconds }) => {
     const limitSeconds = seconds * (host.timeoutMultiplier ?? 1);
     const timeout = AbortSignal.timeout(limitSeconds * 1000);
     const { signal: stop } = currentRun().stop;
     const signal = AbortSignal.any([timeout, stop]);
 
-    // Only the check's own limit applies, so that a slow login passes.
+    // Only the check's own limit applies, so that a slow login passes. sshd answers no keepalive while it waits for PAM.
     const stepTimeoutMs = (seconds + 1) * 1000;
-    const target = { ...host, ssh: { ...host.ssh, ...omitUndefined({ port, user }) }, connectTimeoutMs: stepTimeoutMs };
+    const keepalive = { intervalMs: keepaliveSeconds * 1000, count: Math.ceil(seconds / keepaliveSeconds) + 1 };
+    const options = { ...shared, signal, keepalive, becomeTimeoutMs: stepTimeoutMs };
+    const ssh = await newLoginSettings(host, omitUndefined({ port, user }), shared);
+
     for (let attempt = 0; ; attempt++) {
       try {
-        return await connect(target, { signal, becomeTimeoutMs: stepTimeoutMs });
+        return await connect({ ...host, ssh, connectTimeoutMs: stepTimeoutMs }, options);
       } catch (thrown) {
         stop.throwIfAborted();
         if (timeout.aborted) throw loginError(`no answer within ${limitSeconds} s`);
 
         const error = asKonvergeError(thrown);
-        const pause = pauseSeconds[attempt];
-        if (pause === undefined || isLoginRejected(error))
-          throw loginError(stripHostPrefix(error.message, host.name), error);
-        await sleep(pause * 1000, undefined, { signal }).catch(() => undefined);
+        const pause = isLoginRejected(error) ? undefined : pauseSeconds[attempt];
+        if (pause !== undefined) await sleep(pause * 1000, undefined, { signal }).catch(() => undefined);
+        stop.throwIfAborted();
+        if (pause === undefined || signal.aborted) throw loginError(stripHostPrefix(error.message, host.name), error);
       }
     }
   };

@@ -176,7 +176,17 @@ fi`;
 // reset-failed clears a previous start-limit-hit, which would block the start.
 export const startScript = (unit: string, verb: 'start' | 'restart'): Script => sh`
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
-systemctl ${verb} -- ${unit} || fail ${`failed to ${verb}`}`;
+${verb === 'restart' && unit.endsWith('.socket') ? restartSocket(unit) : sh`systemctl ${verb} -- ${unit}`} || fail ${`failed to ${verb}`}`;
+
+/** systemd closes a socket whose service is active, and then refuses to open it. The service starts again in any case. */
+const restartSocket = (unit: string): Script => sh`systemctl restart -- ${unit} || (
+  triggered=$(property Triggers)
+  [ -n "$triggered" ] && systemctl is-active --quiet -- "$triggered" && systemctl stop -- "$triggered" || exit
+  systemctl reset-failed -- ${unit} "$triggered"
+  systemctl restart -- ${unit}
+  result=$?
+  systemctl start -- "$triggered" && exit "$result"
+)`;
 
 /**
  * Writes the start record. It precedes the stability check, which may fail, because the next run must know what this

@@ -32,7 +32,7 @@ async function isUntrue(run: RunState, host: string, note: ProvisionalNote): Pro
   if (changes.some(({ resource }) => note.settings.some((name) => resource.manages?.[name] === 'true'))) return true;
   if (run.check || changes.length === 0 || run.failedHosts?.has(host) === true) return false;
 
-  const connected = await run.pool.find(host);
-  const [result] = (await connected?.session.run([note.isUntrue.script], { repeatable: true })) ?? [];
+  const { session } = await run.pool.open(host);
+  const [result] = await session.run([note.isUntrue.script], { repeatable: true });
   return result?.code === 0 && note.isUntrue.parse(result.stdout);
 }

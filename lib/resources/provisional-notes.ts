@@ -10,7 +10,7 @@ export interface ProvisionalNote {
   readonly isUntrue: Probe<boolean>;
 }
 
-const firewall = firewallProbe('any');
+const firewall = firewallProbe();
 
 function parseIsActive(output: Buffer): boolean {
   const { ufw, firewalld } = firewall.parse(output);

@@ -36,10 +36,11 @@ export const createLogIn =
     const keepalive = { intervalMs: keepaliveSeconds * 1000, count: Math.ceil(seconds / keepaliveSeconds) + 1 };
     const options = { ...shared, signal, keepalive, becomeTimeoutMs: stepTimeoutMs };
     const ssh = await newLoginSettings(host, omitUndefined({ port, user }), shared);
+    const target = { ...host, ssh, connectTimeoutMs: stepTimeoutMs };
 
     for (let attempt = 0; ; attempt++) {
       try {
-        return await connect({ ...host, ssh, connectTimeoutMs: stepTimeoutMs }, options);
+        return await connect(target, options);
       } catch (thrown) {
         stop.throwIfAborted();
         if (timeout.aborted) throw loginError(`no answer within ${limitSeconds} s`);

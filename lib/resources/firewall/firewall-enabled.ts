@@ -56,7 +56,7 @@ export function firewallEnabled(
 
 function enabledResource(desired: Desired): Resource<FirewallState> {
   const { id, incoming, firewall } = desired;
-  const probe = firewallProbe(id);
+  const probe = firewallProbe();
   return {
     ...kindWithTraits('firewallEnabled', {}),
     id,

@@ -115,9 +115,7 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: firewallProbe(id, (state) =>
-      listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall)),
-    ),
+    probe: firewallProbe((state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall))),
     diff(state): readonly Change[] {
       const plan = planFor(state, rule, firewall);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];

@@ -67,16 +67,13 @@ done`,
 );
 
 /** Every resource reads the whole firewall, so those of a round trip share one answer. */
-const sharedScript = batchable<string>(
+const sharedScript = batchable<object>(
   () => firewallSections.script,
-  (ids) => ({ script: firewallSections.script, answers: (output) => ids.map(() => output) }),
+  (probes) => ({ script: firewallSections.script, answers: (output) => probes.map(() => output) }),
 );
 
-export const firewallProbe = (
-  id: string,
-  listNotes: (state: FirewallState) => readonly Note[] = () => [],
-): Probe<FirewallState> =>
-  withQuery({ kind: 'firewall' }, { script: sharedScript(id), parse: firewallSections.parse, ...notesFrom(listNotes) });
+export const firewallProbe = (listNotes: (state: FirewallState) => readonly Note[] = () => []): Probe<FirewallState> =>
+  withQuery({ kind: 'firewall' }, { script: sharedScript({}), parse: firewallSections.parse, ...notesFrom(listNotes) });
 
 /** @throws BadInput */
 export function checkSelection(title: string, firewall: Firewall, zone: string | undefined): void {

@@ -47,10 +47,11 @@ printf '%s\n' "$KONVERGE_LOGIN_CONNECTION"`,
     unitFiles: sh`for name in ufw firewalld; do
   ! command -v "$name" >/dev/null || echo "$name $(systemctl is-enabled "$name.service" 2>/dev/null)"
 done`,
-    conflicts: sh`command -v firewalld >/dev/null || exit 0
-for unit in $(systemctl show --value -p Conflicts firewalld.service 2>/dev/null); do
-  ! systemctl is-active --quiet "$unit" || echo "$unit"
-done`,
+    conflicts: sh`if command -v firewalld >/dev/null; then
+  for unit in $(systemctl show --value -p Conflicts firewalld.service 2>/dev/null); do
+    ! systemctl is-active --quiet "$unit" || echo "$unit"
+  done
+fi`,
     ufw: ufwProbe,
     firewalld: firewalldProbe,
   },

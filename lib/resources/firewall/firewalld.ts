@@ -97,7 +97,7 @@ function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   if (action === undefined) return [...open.map((port) => closePort(port, rule, isActive)), ...removals];
   if (found.some((other) => other.action === action && other.isPlain)) return removals;
   if (action === 'allow' && rule.from === undefined)
-    return covers(open, rule) ? removals : [openPort(open, rule), ...removals];
+    return covers(open, rule) ? removals : [openPort(open, rule, isActive), ...removals];
   return [{ what: `add rule ${action}`, calls: [[`--add-rich-rule=${formatRichRule(rule, action)}`]] }, ...removals];
 }
 
@@ -116,10 +116,16 @@ function portEdit(verb: string, range: PortRange, rule: Rule): Edit {
   return { what: `${verb} port ${port}`, calls: [[`--${verb}-port=${port}`]] };
 }
 
-/** firewalld joins the range with those that are `open`, so its removal closes parts of them too. */
-function openPort(open: readonly Traffic[], rule: Rule): Edit {
-  const reopening = open.map((port) => [`--add-port=${formatPort(port, rule)}`]);
-  return { ...portEdit('add', rule, rule), inverse: [[`--remove-port=${formatPort(rule, rule)}`], ...reopening] };
+/** firewalld joins the range with those that are `open`, so its inverse must add them again. */
+function openPort(open: readonly Traffic[], rule: Rule, isActive: boolean): Edit {
+  const all = [rule, ...open];
+  const joined = { first: Math.min(...all.map(({ first }) => first)), last: Math.max(...all.map(({ last }) => last)) };
+  const closed = isActive || open.length === 0 ? [rule] : [rule, joined];
+  const inverse = [
+    ...closed.map((range) => [`--remove-port=${formatPort(range, rule)}`]),
+    ...open.map((range) => [`--add-port=${formatPort(range, rule)}`]),
+  ];
+  return { ...portEdit('add', rule, rule), inverse };
 }
 
 /**

@@ -65,7 +65,8 @@ function createFakeSession(host: string, responder: Responder): Session {
       // In a request that is not repeatable, the first script writes and the rest are probes.
       return scripts.map((script, i) => {
         if (queryOf(script)?.kind === 'rollback') return toResult('');
-        return repeatable || i > 0 ? runProbe(script) : toResult(responder.write(script));
+        const isProbe = repeatable || i > 0 || queryOf(script)?.kind === 'firewall';
+        return isProbe ? runProbe(script) : toResult(responder.write(script));
       });
     },
     upload: () => Promise.resolve(),

@@ -11,6 +11,7 @@ const pages = [
   'compose',
   'system-resources',
   'helm',
+  'rollback',
 ].map((name) => read(`docs/reference/${name}.md`));
 const sourceTexts = sources(['lib/resources', 'kube/helm', 'kube/manifests']).map(read);
 const exported = Object.keys(resources);

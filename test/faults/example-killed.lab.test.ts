@@ -34,8 +34,9 @@ test('the example converges on Debian and el9 when it is killed after each chang
   expect([again.code, changed(again)]).toEqual([0, []]);
   for (const host of exampleHosts) {
     const sshd = host === 'mn03' ? 'sshd' : 'ssh';
+    const countRestarts = `journalctl -q -u ${sshd} -t systemd | grep -c Stopped`;
     expect(ssh(host, fetchPage('/'))).toContain('Welcome');
-    expect(ssh(host, `${countReloads('nginx')}; ${countReloads(sshd)}; cat /var/tmp/exports`)).toBe('1\n1\nran');
+    expect(ssh(host, `${countReloads('nginx')}; ${countRestarts}; cat /var/tmp/exports`)).toBe('1\n1\nran');
   }
 });
 

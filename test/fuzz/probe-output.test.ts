@@ -84,6 +84,7 @@ const all: readonly AnyResource[] = [
   resources.jsonKeys('/etc/a', { values: { b: 1 } }),
   resources.yamlKeys('/etc/a', { values: { b: 1 } }),
   resources.tomlKeys('/etc/a', { values: { b: 1 } }),
+  ...resources.firewallEnabled(),
   resources.firewallRule('80/tcp'),
   resources.firewallRuleAbsent('80/tcp'),
   resources.pip('/opt/a', { packages: ['b'] }),
@@ -106,7 +107,14 @@ test('every resource is covered', () => {
     'mounts',
     'disks',
   ];
-  const ofOtherKinds = ['waitFor', 'httpCheck', 'iniSectionAbsent', 'noConflictingPackages'];
+  const ofOtherKinds = [
+    'waitFor',
+    'httpCheck',
+    'iniSectionAbsent',
+    'noConflictingPackages',
+    'loginCheck',
+    'withRollback',
+  ];
   // `removal` is a script, and the probe of a `precondition` is the caller's.
   const kinds = new Set([...all.map(({ kind }) => kind), ...probes, ...ofOtherKinds, 'removal', 'precondition']);
   expect(Object.keys(resources).filter((name) => !kinds.has(name))).toEqual([]);

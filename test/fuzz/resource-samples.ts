@@ -57,6 +57,7 @@ export const samples = {
   ],
   fileContent: [[path]],
   find: [[path, { name: 'demo' }]],
+  firewallEnabled: [[{ incoming: 'deny', firewall: 'firewalld', zone: 'public' }]],
   firewallRule: [['80/tcp', { ...traffic, action: 'deny' }]],
   firewallRuleAbsent: [['80/tcp', traffic]],
   git: [[path, { repo: 'https://example.test/a.git', ref: 'main', user: 'root', env: { NAME: 'value' } }]],
@@ -83,6 +84,7 @@ export const samples = {
     ['demo', { kubeconfig: path, documents: [{ ...object, kind: 'ConfigMap', data: { key: 'value' } }] }],
     ['demo', { kubeconfig: path, documents: 'apiVersion: v1\nkind: Secret\nmetadata:\n  name: demo' }],
   ],
+  loginCheck: [[{ user: 'ops' }]],
   membershipAbsent: [['demo', 'staff']],
   mount: [[path, { source: 'tmpfs', type: 'tmpfs', options: ['size=1m'] }]],
   mountAbsent: [[path]],
@@ -140,5 +142,6 @@ export const samples = {
   userAbsent: [['demo', {}]],
   userInfo: [['demo']],
   waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait', mend: 'wait' }]],
+  withRollback: [[]],
   yamlKeys: [[path, keys]],
 } as const;

@@ -71,7 +71,7 @@ export async function runWithCut({ sshd, enter }, machine, body, { transport, cu
 }
 
 /** Lists the processes with this variable. Those that are exiting get a moment. */
-async function listProcesses(variable: string, tries = 20): Promise<readonly string[]> {
+async function listProcesses(variable: string, tries = 80): Promise<readonly string[]> {
   const hasVariable = (pid: string) => {
     try {
       return readFileSync(`/proc/${pid}/environ`, 'latin1').includes(variable);

@@ -96,6 +96,11 @@ export const cases: Readonly<Record<string, Case>> = {
   fetch: { setup: withConf('a\n'), resource: (f) => k.fetch(conf, { to: `${f.folder}/${f.namespace}` }) },
   file: { resource: () => k.file(conf, { content: 'a\n' }) },
   'file: with streamed content': { resource: () => k.file(conf, { content: 'a'.repeat(1_000_000) }) },
+  firewallEnabled: {
+    needs: 'ufw',
+    setup: () => sh`ufw disable`,
+    resource: () => k.firewallEnabled({ firewall: 'ufw' }),
+  },
   firewallRule: { needs: 'ufw', resource: () => k.firewallRule('8000/tcp') },
   firewallRuleAbsent: {
     needs: 'ufw',
@@ -144,6 +149,7 @@ python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("/run/containerd/c
         documents: [{ apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } }],
       }),
   },
+  loginCheck: { resource: () => k.withRollback(k.file(conf, { content: 'a\n' }), k.loginCheck()) },
   membershipAbsent: { setup: addUser, resource: () => k.membershipAbsent('al', 'adm') },
   mount: { resource: mount },
   mountAbsent: { before: mount, resource: () => k.mountAbsent(`${work}/data`) },
@@ -215,6 +221,7 @@ python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("/run/containerd/c
   waitFor: {
     resource: () => k.waitFor('the apply', { until: hasApplyBegun, seconds: 5 }),
   },
+  withRollback: { setup: withConf('a\n'), resource: () => k.withRollback(k.file(conf, { content: 'b\n' })) },
   yamlKeys: { setup: withConf('b: 1\n'), resource: () => k.yamlKeys(conf, { values: { a: 1 } }) },
 };
 

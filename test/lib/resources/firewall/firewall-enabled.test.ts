@@ -102,6 +102,12 @@ test('a failed login rolls back the firewall, and the rest of a surrounding with
   ).rejects.toThrow('rolled back firewallRule 80/tcp, file /etc/a, firewallEnabled incoming');
 });
 
+test('--check gives no note of an inactive firewall that the run would turn on, and runs no command', async () => {
+  const fake = described('ufw');
+  const { notes } = await fake.run(inTurn(firewallRuleAbsent('80/tcp'), firewallEnabled()), 'web1', { check: true });
+  expect([notes, fake.appliedChanges.flatMap(({ ran }) => ran)]).toEqual([[], []]);
+});
+
 test.each<[string, Ensurable, boolean]>([
   ['ufw', [], true],
   ['ufw', file('/etc/a', { content: '' }), true],

@@ -1,0 +1,84 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { createServer } from 'node:net';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { connect } from '../../../../lib/connection/index.ts';
+import { interrupted } from '../../../../lib/core/errors.ts';
+import { currentRun, inNewRun } from '../../../../lib/core/run.ts';
+import { createLogIn } from '../../../../lib/engine/rollback/new-login.ts';
+import type { SshSettings } from '../../../../lib/inventory/types.ts';
+import { sh } from '../../../../lib/script/sh.ts';
+import { host } from '../../../../lib/testing/hosts.ts';
+import { freePort, kill, prepareMachine, type Sshd, startSshd } from '../../../support/sshd.ts';
+
+let sshd: Sshd;
+let otherPort: number;
+
+beforeAll(async () => {
+  prepareMachine();
+  otherPort = await freePort();
+  sshd = await startSshd({ config: `Port ${otherPort}` });
+});
+afterAll(() => sshd.remove());
+
+function loginTo(server: Sshd, ssh: SshSettings = {}) {
+  const attempt = vi.fn(connect);
+  return { attempt, logIn: createLogIn({ ...host('n1', '127.0.0.1'), ...server.target(ssh), local: false }, attempt) };
+}
+
+test.each(['node-ssh', 'openssh'] as const)(
+  '%s finds the host key of a new port under the old one',
+  async (transport) => {
+    const session = await loginTo(sshd, { transport }).logIn({ port: otherPort, seconds: 30 });
+    onTestFinished(() => session.close());
+    const [result] = await session.run([sh`echo "$KONVERGE_LOGIN_CONNECTION"`]);
+    expect(result?.stdout.toString()).toMatch(new RegExp(` ${otherPort}\n$`));
+  },
+);
+
+test('a rejected login is not repeated', async () => {
+  const { attempt, logIn } = loginTo(sshd);
+  await expect(logIn({ user: 'no-such-user', seconds: 30 })).rejects.toThrow(
+    'a new login failed after the change: authentication failed for no-such-user',
+  );
+  expect(attempt).toHaveBeenCalledOnce();
+});
+
+test('a closed port is tried again, and the error names it', async () => {
+  const { attempt, logIn } = loginTo(sshd, { port: await freePort() });
+  await expect(logIn({ seconds: 3 })).rejects.toThrow('refused the connection');
+  expect(attempt.mock.calls.length).toBeGreaterThan(1);
+});
+
+test('a server that does not answer fails at the limit, and Ctrl-C ends the wait', async () => {
+  const port = await freePort();
+  const silent = createServer((socket) => socket.on('error', () => {})).listen(port, '127.0.0.1');
+  onTestFinished(() => void silent.close());
+  const { logIn } = loginTo(sshd, { port });
+  await expect(logIn({ seconds: 1 })).rejects.toThrow('no answer within 1 s');
+
+  await inNewRun(async () => {
+    const { stop } = currentRun();
+    silent.once('connection', () => stop.abort(interrupted('interrupted')));
+    await expect(logIn({ seconds: 60 })).rejects.toMatchObject({ code: 'Interrupted' });
+  });
+});
+
+test("the user's own ControlMaster does not count as a login", async () => {
+  const server = await startSshd();
+  const socket = join(server.folder, 'master');
+  const options = ['-F', 'none', '-i', server.key, '-p', `${server.port}`, `-oUserKnownHostsFile=${server.knownHosts}`];
+  const master = spawn('ssh', ['-MN', '-S', socket, ...options, 'root@127.0.0.1'], { stdio: 'ignore' });
+  onTestFinished(() => {
+    master.kill();
+    return server.remove();
+  });
+  await vi.waitFor(() => expect(existsSync(socket)).toBe(true), 30_000);
+  // The master's connection outlives the listener.
+  kill(server.pid);
+
+  const ssh = { transport: 'openssh', options: [`ControlPath=${socket}`] } as const;
+  await (await connect(server.target(ssh))).close();
+  await expect(loginTo(server, ssh).logIn({ seconds: 1 })).rejects.toThrow('a new login failed');
+});

@@ -51,6 +51,9 @@ function toAppliedChange(event: Omit<EventOfType<'rollback'>, 'at'>): AppliedCha
   return { host, by, name: `rollback ${id}`, status: status === 'failed' ? 'failed' : 'changed', changes, ran: [] };
 }
 
+/** A rollback is listed as a whole, and the `explain` of a firewall only reads. */
+const unlistedQueries: ReadonlySet<string | undefined> = new Set(['rollback', 'firewall']);
+
 export function createRecorder(): Recorder {
   const appliedChanges: AppliedChange[] = [];
   const notes: string[] = [];
@@ -84,7 +87,7 @@ export function createRecorder(): Recorder {
       close: () => session.close(),
       run(scripts, options = {}) {
         const [script] = scripts;
-        if (options.repeatable !== true && script !== undefined && queryOf(script)?.kind !== 'rollback') {
+        if (options.repeatable !== true && script !== undefined && !unlistedQueries.has(queryOf(script)?.kind)) {
           const ran = { text: script.text, stdin: Buffer.isBuffer(options.stdin) ? options.stdin.toString() : '' };
           written.set(session.host, [...(written.get(session.host) ?? []), ran]);
         }

@@ -21,6 +21,7 @@ import {
 } from '../../lib/index.ts';
 import { formatFailure } from '../../lib/report/failure.ts';
 import { printable } from '../../lib/report/printable.ts';
+import { loginOf } from '../../lib/resources/rollback/login-check.ts';
 import { captureWarnings } from '../lib/core/warnings.ts';
 import { withoutSecrets } from '../lib/secrets/resource-canaries.ts';
 import * as resources from '../support/all-resources.ts';
@@ -123,7 +124,7 @@ const toStep = (create: () => unknown) =>
   tasks('test', async ({ ensure }) => {
     const created = create();
     // The others are probes, whose scripts are complete now.
-    if (isResource(created)) await ensure(created);
+    if (isResource(created)) await ensure(loginOf(created) ? resources.withRollback(created) : created);
   });
 
 /** Returns what a run sends as scripts and as input, and what it reports. */
@@ -177,6 +178,7 @@ const notSent = [
   'waitFor.1.fix',
   'noConflictingPackages.1',
   'precondition.0',
+  'loginCheck.0.user',
   'fetch.1.to',
   'fetch.1.into',
   'fetch.1.host.name',

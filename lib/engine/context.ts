@@ -23,6 +23,7 @@ import type { EnsureContext } from './ensure.ts';
 import type { ChangeHistory } from './ensure-steps/call.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
+import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
@@ -143,6 +144,7 @@ interface RoleExecution {
   readonly probes: ProbeSource;
   readonly calls: CallTracker;
   readonly failures: FailureLog;
+  readonly checkHandlers: HandlerCheck;
   readonly watches: Watches | undefined;
   readonly tracker: RoleTracker | undefined;
 }
@@ -158,9 +160,10 @@ export function createLiveContext(
   const host = connected.host.name;
   const calls = createCallTracker();
   const failures = createFailureLog();
+  const checkHandlers = createHandlerCheck();
   const tracker = run.declarations?.startRole(connected, role, failures);
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, dir, host, probes, calls, failures, watches, tracker });
+    createHandle(run, target, { role, dir, host, probes, calls, failures, checkHandlers, watches, tracker });
   const context = buildContext({ ...run, tracker }, step, {
     ...toHandle(connected),
     on: (name) =>
@@ -181,7 +184,7 @@ export function createLiveContext(
 }
 
 function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecution): HostHandle {
-  const { role, dir, probes, calls, failures } = execution;
+  const { role, dir, probes, calls, failures, checkHandlers } = execution;
   const host = target.host.name;
   const ensureContext = createEnsureContext(run, target, execution);
   const { changes: earlierChanges } = historyOf(run.history, host, host);
@@ -198,6 +201,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
       return calls.track({ kind: 'ensure', host, caller }, async () => {
         try {
           assertNoConflicts(resources);
+          checkHandlers(host, resources, caller);
           run.packages?.record(target, role, resources);
           return await ensureInOrder(call, resources);
         } catch (thrown) {

@@ -28,6 +28,20 @@ export function resourceKey(resource: AnyResource): string {
 /** A resource that has `watches`. */
 export type Handler = Pick<AnyResource, 'kind' | 'id'>;
 
+/** A copy such as `{ ...service(…) }` keeps this key, and no field of a custom resource has it. */
+const triggersKey = Symbol('triggers');
+
+interface Triggered {
+  readonly [triggersKey]?: readonly AnyResource[];
+}
+
+/** Returns the field of a handler that reacts to more than its `watches`, as a service does to files. */
+export const triggeredBy = (resources: readonly AnyResource[]): Triggered => ({ [triggersKey]: resources });
+
+/** Lists the resources that a handler is declared to react to. */
+export const triggersOf = (handler: AnyResource & Triggered): readonly AnyResource[] =>
+  handler[triggersKey] ?? handler.watches?.map(({ resource }) => resource) ?? [];
+
 /** Identifies a resource with a free id for one handler. It depends on no script, so it survives every update. */
 const handlerKey = ({ kind, id }: AnyResource, handler: Handler): string =>
   shortHash(kind, id, handler.kind, handler.id);

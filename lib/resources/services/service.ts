@@ -4,6 +4,7 @@ import { checkAccountName } from '../accounts/names.ts';
 import type { Change, Ensurable, PriorChanges, Probe, Resource, ResourceTraits, Watch } from '../contract.ts';
 import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
+import { triggeredBy } from '../handlers/watch.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { undoneBy } from '../rollback/undo.ts';
@@ -127,6 +128,7 @@ export function serviceWithReload(
       if (verification && loadingAction(plan) !== undefined) await verifyService(host, verification, prior);
     },
     watches: listWatches(dependencies, validate !== undefined),
+    ...triggeredBy(dependencies.map(({ resource }) => resource)),
     manages: listSettings(id, desired),
     ...undoneBy((state: ServiceState) => ({
       ...undoService(unit, user, reload.items.length > 0 ? reloadCommand : undefined),

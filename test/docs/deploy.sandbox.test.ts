@@ -88,7 +88,10 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   expect(await succeeds('npx konverge site')).toContain('Nothing to do');
 
   const withDevelopersKey = await run('npx konverge site --inventory production --check');
-  expect(withDevelopersKey).toMatchObject({ code: 3, output: expect.stringContaining('decrypt') });
+  expect(withDevelopersKey).toMatchObject({
+    code: 3,
+    output: expect.stringContaining('is not encrypted for your age identity'),
+  });
   await succeeds(`${addRelease('1.2.0')}\n${setVersion('production/group_vars/web.yaml', '1.2.0')}`);
   await succeeds(commands.savePlan + commands.applyPlan);
   expect(await answer()).toBe('shop 1.2.0\n');

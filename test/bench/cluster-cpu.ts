@@ -43,18 +43,27 @@ function readCounters(controlPlaneCgroup: string, cgroups: readonly string[]): C
   return { controller: childSeconds(), sessions, controlPlane, daemons: onAllHosts('.') - sessions - controlPlane };
 }
 
+/** Returns a function that reads the CPU time so far. */
+export async function openCpuCounters(
+  controlPlane: ContainerName,
+  others: readonly ContainerName[],
+): Promise<() => CpuTime> {
+  const controlPlaneCgroup = await cgroupOf(controlPlane);
+  const cgroups = [controlPlaneCgroup, ...(await Promise.all(others.map(cgroupOf)))];
+  const missing = cgroups.find((cgroup) => cgroupSeconds(cgroup) === 0);
+  if (missing !== undefined)
+    throw new Error(`${missing} has no CPU time: the benchmark needs the unified cgroup hierarchy`);
+  return () => readCounters(controlPlaneCgroup, cgroups);
+}
+
 /** Measures a command that runs as a child process. `idle` is the number of cores that the hosts used before it. */
 export async function measureCpu(
   controlPlane: ContainerName,
   workers: readonly ContainerName[],
   command: () => unknown,
 ): Promise<CpuTime & { readonly seconds: number; readonly idle: number }> {
-  const controlPlaneCgroup = await cgroupOf(controlPlane);
-  const cgroups = [controlPlaneCgroup, ...(await Promise.all(workers.map(cgroupOf)))];
-  const missing = cgroups.find((cgroup) => cgroupSeconds(cgroup) === 0);
-  if (missing !== undefined)
-    throw new Error(`${missing} has no CPU time: the benchmark needs the unified cgroup hierarchy`);
-  const read = () => ({ ...readCounters(controlPlaneCgroup, cgroups), at: performance.now() / 1000 });
+  const readCpu = await openCpuCounters(controlPlane, workers);
+  const read = () => ({ ...readCpu(), at: performance.now() / 1000 });
   // systemd stops the user manager 10 s after the last session has closed.
   await sleep(12_000);
   const idleFrom = read();

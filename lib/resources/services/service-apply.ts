@@ -192,11 +192,11 @@ mv -f ${path}.new ${path} || fail 'was updated, but its start record could not b
 /**
  * Checks that the unit stays active. Type=simple counts as started once it has forked, so an immediate crash takes a
  * moment to show. Type=notify has reported readiness (systemd.service(5)) and only gets the first check, except after a
- * reload, where it may not have reported.
+ * reload, where it may not have reported. So does a timer, which has no process.
  */
 export const stabilityCheck = (unit: string, isReloaded: boolean): Script => sh`
 restarts=$(property NRestarts)
-set -- 0.2 0.3 0.5
+set -- ${unit.endsWith('.timer') ? sh`0.2` : sh`0.2 0.3 0.5`}
 ${isReloaded ? sh`` : sh`case $(property Type) in notify*) set -- 0.2 ;; esac`}
 for delay; do
   sleep "$delay"

@@ -387,3 +387,13 @@ test.each([
   await chrony.apply(localWriter('dash', box.environment), state({ active }), changedOnly(keys));
   expect((await readFile(join(box.memory, 'sleeps'), 'utf8')).trim().split('\n')).toEqual(delays.split(' '));
 });
+
+test('the stability check of a timer does not wait for a crash', async () => {
+  const box = await sandbox();
+  await fakeSystemd(box);
+  await box.stub('sleep', 'echo "$1" >>"$MEMORY/sleeps"');
+  await writeFile(join(box.memory, 'unit'), 'ActiveState=inactive\n');
+  const timer = service('backup.timer', { running: true });
+  await timer.apply(localWriter('dash', box.environment), state({ active: 'inactive' }), noPriorChanges);
+  expect(await readFile(join(box.memory, 'sleeps'), 'utf8')).toBe('0.2\n');
+});

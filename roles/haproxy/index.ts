@@ -83,14 +83,14 @@ const role = defineRole({
       verify: configLoaded(unitName, haproxyConfig),
     });
 
-    const [, , , , [, started]] = await ensure(
+    const preparation = [
       takeover('haproxy', { of: [configFile], allow: vars.takeOver }),
       // On a virtual IP, haproxy shares its port with the API server.
       listenersAreFree(vars.address === undefined ? [listener, liveness] : [liveness]),
       pkg('haproxy'),
       selinuxRules(facts),
-      withRollback(configFile, running),
-    );
+    ];
+    const [, [, started]] = await ensure(preparation, withRollback(configFile, running));
     if (started.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
 
     await ensure(oldWorkersWatched(unitName, adminPaths.socket));

@@ -25,7 +25,9 @@ describe('selection on an existing cluster', () => {
   it("--tags chrony,haproxy --limit 'workers:!wn02' runs chrony on wn01 alone", () => {
     const run = site('--tags', 'chrony,haproxy', '--limit', 'workers:!wn02');
     expect(run.code).toBe(0);
-    expect(new Set(run.resources.map(({ host, role }) => `${host} ${role}`))).toEqual(new Set(['wn01 leftovers', 'wn01 chrony']));
+    expect(new Set(run.resources.map(({ host, role }) => `${host} ${role}`))).toEqual(
+      new Set(['wn01 leftovers', 'wn01 chrony']),
+    );
   });
 
   it('a playbook in another directory imports a role by package name', () => {

@@ -7,6 +7,7 @@ import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
 import { undoneBy } from '../rollback/undo.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { serviceSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import type { ConditionState } from '../unless.ts';
@@ -134,8 +135,13 @@ export function serviceWithReload(
       records: [startRecordPath(unit, user), ...markers, ...backupDirs],
     })),
   };
-  return self;
+  return withExistence(self, isInUse);
 }
+
+/** Whether there is anything to disable or to stop. */
+const isInUse = (state: ServiceState): boolean =>
+  state.load !== noManager &&
+  (planEnabled(state, { enabled: false }) !== undefined || planRunning(state, { running: false }) !== undefined);
 
 function withNotes(
   probe: Probe<ServiceState>,

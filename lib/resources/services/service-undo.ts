@@ -33,7 +33,8 @@ export function undoService(unit: string, user: string | undefined, reloadComman
 const forgetLoadedContents = (unit: string, user: string | undefined): Script => sh`
 record=${statePath(startRecordPath(unit, user))} invocation=$(property InvocationID)
 if [ -e "$saved/applied" ] && [ -f "$record" ]; then
-  sed -i -e "1s/^[^ ]*/\${invocation:--}/" -e '2s/:[0-9a-f]*:/:unknown:/g' "$record"
+  sed -e "1s/^[^ ]*/\${invocation:--}/" -e '2s/:[0-9a-f]*:/:unknown:/g' "$record" >"$record.new" &&
+    mv -f "$record.new" "$record"
 fi`;
 
 /** This precedes the removal of a new unit file, without which systemd can no longer disable the unit. */

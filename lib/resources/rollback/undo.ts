@@ -26,7 +26,7 @@ export interface Undo {
 /** A copy such as `{ ...service(…) }` keeps this key, and no field of a custom resource has it. */
 const undoKey = Symbol('undo');
 
-interface Undoable<State = unknown> {
+export interface Undoable<State = unknown> {
   [undoKey]?(state: State): Undo;
 }
 

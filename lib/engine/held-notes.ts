@@ -30,7 +30,7 @@ export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
 async function isUntrue(run: RunState, host: string, note: ProvisionalNote): Promise<boolean> {
   const { changes } = historyOf(run.history, host, host);
   if (changes.some(({ resource }) => note.settings.some((name) => resource.manages?.[name] === 'true'))) return true;
-  if (run.check || changes.length === 0 || run.failedHosts?.has(host) === true) return false;
+  if (run.check || changes.length === 0 || run.failedHosts.has(host)) return false;
 
   const { session } = await run.pool.open(host);
   const [result] = await session.run([note.isUntrue.script], { repeatable: true });

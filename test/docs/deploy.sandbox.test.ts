@@ -67,7 +67,7 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   const answer = async () => (await fetch(`http://127.0.0.1:${publicPort}/`)).text();
   const succeeds = async (block: string) => {
     const { code, output } = await run(block);
-    expect(code, output).toBe(0);
+    expect({ code, output }).toMatchObject({ code: 0 });
     return output;
   };
 

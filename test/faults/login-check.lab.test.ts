@@ -151,8 +151,10 @@ async function expectRollback(host: Host, change: Change, isKilled: boolean, loc
   const killAfter = isKilled ? (lastKinds[change] ?? 'service') : undefined;
   const run = await site(host, login, { change, isHarmful: true }, killAfter);
   const affected = change === 'sudoers' ? { user: 'ops' } : login;
-  if (isKilled) expect([run.end, await canLogIn(host, affected)]).toEqual(['SIGKILL', false]);
-  else expect(run).toMatchObject({ end: 2, errors: [expect.stringContaining('; rolled back ')] });
+  const killed = { end: 'SIGKILL', canLogIn: false };
+  const rolledBack = { end: 2, errors: [expect.stringContaining('; rolled back ')] };
+  const seen = isKilled ? { ...run, canLogIn: await canLogIn(host, affected) } : run;
+  expect(seen).toMatchObject(isKilled ? killed : rolledBack);
 
   const elapsed = () => Math.round((performance.now() - run.changedAt) / 1000);
   while (!(await canLogIn(host, affected)) && elapsed() <= 90) await sleep(2000);

@@ -195,7 +195,11 @@ beforeAll(() => {
   onHosts('cat >/usr/local/bin/systemctl && chmod +x /usr/local/bin/systemctl', systemctlWrapper);
 });
 
-afterEach(() => expect(listCopies()).toEqual([]));
+function expectNoCopies(): void {
+  expect(listCopies()).toEqual([]);
+}
+
+afterEach(expectNoCopies);
 
 describe.each(rolesWithRollback)('%s', (role) => {
   const { unit, files, bad, better, loaded, guard } = cases[role];
@@ -240,8 +244,10 @@ describe.each(rolesWithRollback)('%s', (role) => {
     expect(converge(role)).toEqual([]);
   });
 
-  if (role === 'containerd' || role === 'kubelet-config') {
-    test('after a killed run of 0.19.0, bad vars return to the settings from before it', async () => {
+  const hadOwnRollback = ['containerd', 'kubelet-config'].filter((name) => name === role);
+  test.each(hadOwnRollback)(
+    'after a killed run of 0.19.0, bad vars return %s to the settings from before it',
+    async () => {
       const checkout = await checkOut('371570b9');
       await killWhen('[ "$1" = restart ]', role, checkout);
       expect(listCopies()).not.toEqual([]);
@@ -249,8 +255,8 @@ describe.each(rolesWithRollback)('%s', (role) => {
       expect(run(role, bad).failures).toHaveLength(2);
       await expectState(before);
       expect(converge(role)).toEqual([]);
-    });
-  }
+    },
+  );
 
   test('other good vars reach both hosts', async () => {
     const readLoaded = () => onHosts(loaded);

@@ -33,7 +33,7 @@ const environment = { ...env(), HOME: folder, PATH: `${folder}/bin:${process.env
 function run(block: string, expectedCode = 0): string {
   const options = { cwd: folder, env: environment, encoding: 'utf8' } as const;
   const { status, stdout } = spawnSync('bash', ['-ec', `exec 2>&1\n${block}`], options);
-  expect(status, stdout).toBe(expectedCode);
+  expect({ status, stdout }).toEqual({ status: expectedCode, stdout });
   return stdout;
 }
 

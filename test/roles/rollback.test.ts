@@ -9,7 +9,9 @@ const root = join(import.meta.dirname, '../..');
 function readSource(role: string): string {
   const folders = [`roles/${role}`, ...(role === 'kubelet-config' ? ['kube/kubelet'] : [])];
   return folders
-    .flatMap((folder) => readdirSync(join(root, folder), { recursive: true }).map((name) => `${folder}/${name}`))
+    .flatMap((folder) =>
+      readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' }).map((name) => `${folder}/${name}`),
+    )
     .filter((path) => /\.(ts|sh)$/.test(path))
     .map((path) => readFileSync(join(root, path), 'utf8'))
     .join('\n');

@@ -106,8 +106,11 @@ export class SavedState {
       await this.save([]);
       const session = await this.#context.logIn?.(login);
       const writer = writerOn(session ?? this.#context.session);
-      const confirm = runWithExitCodes(writer, confirmScript(this.#id), overdueErrors, { what: 'confirm the login' });
-      await confirm.finally(() => session?.close());
+      try {
+        await runWithExitCodes(writer, confirmScript(this.#id), overdueErrors, { what: 'confirm the login' });
+      } finally {
+        await session?.close();
+      }
     });
     this.#isWatched = false;
     this.#isConfirmed = true;

@@ -78,15 +78,11 @@ export interface CopiedFileOptions extends CommonFileOptions {
 export function file(path: string, options: FileOptions | CopiedFileOptions): Resource<FileState> {
   const target = absolutePath('file', path);
   const desired = resolveOwnership(options, 0o644);
-  if (options.content !== undefined && 'from' in options && options.from !== undefined)
-    throw badInput(`file ${path}: both content and from are set`, { fix: 'remove one of them' });
-  const { content, digest, shown } =
-    options.content === undefined
-      ? readSource(path, options, desired.mode)
-      : describeContent(checkContent(`file ${path}`, options.content, desired.mode));
+  const { content, digest, shown } = resolveContent(path, options, desired.mode);
   checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
   if (isHidden && options.mode === undefined) reportMistake({ ...secretInPublicFile(path), at: findCurrentLine() });
+
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
   // The digest of a short secret could reveal it, so it is never put in a script.
@@ -97,6 +93,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
     directories: shown !== undefined && mayBeInPrivateDirectory(target),
     extra: isHidden ? printAcl : undefined,
   });
+
   const resource: Resource<FileState> = {
     ...kindWithTraits('file', {
       paths: 'write',
@@ -115,12 +112,15 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       }
       if (state.type === 'symlink' && options.replace === false) return [];
       if (state.type !== 'file') return [typeChange(state, 'file')];
+
       const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
       if (keepsContent(state)) return attributeChanges;
+
       // A private file that becomes public held a secret that has been removed from it.
       const wasSecret = !isPublicMode(state.mode) && isPublicMode(desired.mode);
       const aclChanges = state.hasAcl === true ? [{ path: 'remove ACL (secret)' }] : [];
       if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges, ...aclChanges];
+
       const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
       const text = diffText(state.content, shown, isPrivateFile(state, desired.mode));
       return [{ path: 'content', ...checksums, ...text }, ...attributeChanges];
@@ -135,8 +135,16 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       return [{ path: target, type: 'file', ...desired, content: digest, text }];
     }),
   };
+
   withExistence(resource, ({ type }) => type !== 'absent');
   return allowBatching(resource, { target, options, desired, content, shown, keepsContent });
+}
+
+function resolveContent(path: string, options: FileOptions | CopiedFileOptions, mode: number): DesiredContent {
+  if (options.content === undefined) return readSource(path, options, mode);
+  if ('from' in options && options.from !== undefined)
+    throw badInput(`file ${path}: both content and from are set`, { fix: 'remove one of them' });
+  return describeContent(checkContent(`file ${path}`, options.content, mode));
 }
 
 interface FileWrite extends Pick<DesiredContent, 'content' | 'shown'> {

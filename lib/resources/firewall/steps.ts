@@ -43,5 +43,6 @@ if ${ufwIsActive}; then ufw disable || exit; fi
 if grep -qx active "$saved/state"; then ufw --force enable || exit; fi
 grep '^ip6*tables ' "$saved/state" | while read -r program chain policy; do "$program" -w -P "$chain" "$policy"; done
 enabled=$(grep '^ENABLED=' "$saved/state" | tail -n 1)
-[ -z "$enabled" ] || grep -qxF "$enabled" /etc/ufw/ufw.conf || sed -i "s/^ENABLED=.*/$enabled/" /etc/ufw/ufw.conf`,
+[ -n "$enabled" ] && ! grep -qxF "$enabled" /etc/ufw/ufw.conf || exit 0
+settings=$(sed "s/^ENABLED=.*/$enabled/" /etc/ufw/ufw.conf) && printf '%s\n' "$settings" >/etc/ufw/ufw.conf`,
 };

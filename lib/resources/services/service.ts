@@ -76,7 +76,6 @@ export function serviceWithReload(
 ): Resource<ServiceState> {
   checkOptions(unit, desired);
   const { validate, verify, user } = desired;
-  if (validate !== undefined) assertScript(`service ${unit}: validate`, validate);
 
   const id = user === undefined ? unit : `${unit} of ${user}`;
   const restart = collectDependencies('restart', desired.restartOn, id);
@@ -107,10 +106,7 @@ export function serviceWithReload(
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
         : describePlan(state, buildPlan(state, prior), findUnitProvider(unit, state, dependencies, prior)),
     refuse: (state) => (desired.enabled === false ? generatedUnitError(unit, state) : undefined),
-    needsRoot: () =>
-      user === undefined
-        ? onlyRootCan("manage system units; for a unit of the login user, set the service's `user`")()
-        : toActAs(user),
+    needsRoot: () => (user === undefined ? toManageSystemUnits() : toActAs(user)),
     async apply(host, probed, prior) {
       let state = probed;
       if (user !== undefined && state.load === noManager) {
@@ -139,6 +135,8 @@ export function serviceWithReload(
   };
   return withExistence(self, isInUse);
 }
+
+const toManageSystemUnits = onlyRootCan("manage system units; for a unit of the login user, set the service's `user`");
 
 /** Whether there is anything to disable or to stop. */
 const isInUse = (state: ServiceState): boolean =>
@@ -215,6 +213,7 @@ function checkOptions(unit: string, desired: ServiceOptions): void {
   if (!/^[A-Za-z0-9][A-Za-z0-9:_.@\\-]*$/.test(unit))
     throw badInput(`${unit} is not a valid systemd unit name`, { fix: 'use a name such as containerd.service' });
   if (desired.user !== undefined) checkAccountName(`service ${unit}`, desired.user);
+  if (desired.validate !== undefined) assertScript(`service ${unit}: validate`, desired.validate);
   if (desired.verify !== undefined && desired.verify.effect !== 'wait') {
     throw badInput(`service ${unit}: verify is not a wait`, { fix: 'pass the result of waitFor or httpCheck' });
   }

@@ -30,7 +30,7 @@ const isJson = (value) => {
   }
 };
 
-const inventoryOf = (schema = secretString({ min: 8, max: 8 }), check = undefined) =>
+const inventoryOf = (schema = secretString({ min: 8, max: 8 }), check?) =>
   defineInventory({
     vars: groupVars('group_vars', z.strictObject({ port: z.int(), shop: z.strictObject({ token: schema }) }), check),
     hosts: { here: { address: '127.0.0.1', local: true, become: { method: 'none' } } },

@@ -54,7 +54,7 @@ async function ensure(session: Session, resources: readonly AnyResource[], more:
     throwIfInterrupted: () => {},
     assertPlanned: () => {},
     note: (text) => void log.push(text),
-    reportOutput: (what, line) => void log.push([what, line]),
+    reportOutput: (what, text) => void log.push([what, text]),
     report: ({ id }, status, changes) => void log.push({ id, status, changes }),
     ...more,
   };
@@ -251,7 +251,7 @@ test('an edit with the mask of a secret is not written in a batch', async () => 
   const dir = await tempDir();
   await prepare(dir);
   const password = secret('batch-writes-password');
-  const leak = edit(`${dir}/old`, { name: 'leak', each: () => `${password}` });
+  const leak = edit(`${dir}/old`, { name: 'leak', each: () => JSON.stringify(password) });
   expect((await ensure(local, [...newFiles(dir, 1), leak])).at(-1)).toMatchObject({ code: 'BadInput' });
   expect(listTree(dir)).toContain('./old:one');
 });

@@ -63,7 +63,9 @@ export async function runWithCut({ sshd, enter }, machine, body, { transport, cu
       host: 'n1',
       trips: 0,
       run,
-      runSequence: HostSession.prototype.runSequence,
+      runSequence(...args) {
+        return HostSession.prototype.runSequence.apply(this, args);
+      },
       upload: session.upload.bind(session),
     },
     facts: fakeFacts(view, 'debian'),

@@ -27,7 +27,7 @@ async function countTrials(valueOf: (name: string) => string): Promise<number> {
   const names = [1, 2, 3, 4, 5, 6].map((i) => `web${i}`);
   const nodes = await Promise.all(names.map(createNode));
   const step = kubeletConfig.for(({ name }: HostView) => ({ kubeletExtraArgs: { 'provider-id': valueOf(name) } }));
-  const events = await runLocalPlay(step, names.length, (name) => nodes[names.indexOf(name)]!.environment);
+  const events = await runLocalPlay(step, names.length, (name) => nodes[names.indexOf(name)].environment);
   expect(events.filter(({ type }) => type === 'host-failed')).toEqual([]);
 
   const steps = events.flatMap((event) => {

@@ -23,7 +23,7 @@ beforeAll(async () => {
 afterAll(() => sshd.remove());
 
 function loginTo(server: Sshd, ssh: SshSettings = {}) {
-  const attempt = vi.fn(connect);
+  const attempt = vi.fn<typeof connect>(connect);
   return { attempt, logIn: createLogIn({ ...host('n1', '127.0.0.1'), ...server.target(ssh), local: false }, attempt) };
 }
 

@@ -116,5 +116,5 @@ test.each<[string, Ensurable, boolean]>([
 ])('the note of an inactive %s depends on the later steps: %#', async (name, later, isNoted) => {
   const { notes } = await described(name).run(inTurn(firewallRuleAbsent('80/tcp'), later), 'web1');
   const text = `${name} is not active, so its rules have no effect yet; turn it on with firewallEnabled()`;
-  expect(notes).toEqual(isNoted ? [expect.stringContaining(text)] : []);
+  expect(notes.map((note) => note.includes(text))).toEqual(isNoted ? [true] : []);
 });

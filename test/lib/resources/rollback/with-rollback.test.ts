@@ -75,7 +75,7 @@ test('the outcomes keep the shape of the arguments', async () => {
   expect(statuses).toEqual(['ok', 'changed']);
 });
 
-test('test hosts list a rollback, and none of its scripts', async () => {
+test('fake hosts list a rollback, and none of its scripts', async () => {
   const fake = described({ [health]: false });
   await expect(fake.run(step(release), 'web1')).rejects.toMatchObject({
     code: 'TimedOut',

@@ -1,0 +1,114 @@
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import type { SecretsContext } from '../../../commands/secrets/arguments.ts';
+import { runSecrets } from '../../../commands/secrets/run.ts';
+import { asKonvergeError } from '../../../lib/core/errors.ts';
+import { secret } from '../../../lib/core/secret.ts';
+import { decrypt, isAgeFile } from '../../../lib/secrets/age.ts';
+import { findAgeValues } from '../../../lib/secrets/vars-text.ts';
+import { ageBlock, createTestIdentity } from '../../support/age-identities.ts';
+import { captureBadInput, createProject, decryptText, mine, mode, other } from './project.ts';
+
+describe('readers', () => {
+  const production = 'production/group_vars/all.yaml';
+  const both = { KONVERGE_AGE_IDENTITY: `${mine.key}\n${other.key}` };
+  const ownList = { 'production/.age-recipients': other.recipient };
+  const readersOf = async (text) => {
+    const armored = isAgeFile(Buffer.from(text)) ? text : findAgeValues(text, 'f')[0].armored;
+    const results = await Promise.allSettled([mine, other].map((identity) => decryptText(armored, identity)));
+    return ['mine', 'other'].filter((_, i) => results[i].status === 'fulfilled');
+  };
+
+  test('every command encrypts for the nearest list', async () => {
+    const files = { ...ownList, [production]: '', 'production/web.yaml': 'a: 1\n', 'group_vars/all.yaml': '' };
+    const { at, run, read } = createProject({ files, input: 'open-sesame', env: { ...both, EDITOR: 'sed -i s/1/2/' } });
+    const listReaders = () =>
+      Promise.all(['group_vars/all.yaml', production, 'production/web.yaml.age'].map((file) => readersOf(read(file))));
+    for (const file of [production, 'group_vars/all.yaml']) await run('encrypt', '--in', at(file), '--key', 'token');
+    await run('encrypt', at('production/web.yaml'));
+    expect(await listReaders()).toEqual([['mine'], ['other'], ['other']]);
+    expect(await run('edit', at('production/web.yaml.age'))).toMatch(/1 key in .*production\/\.age-recipients/);
+    await run('rekey', at('.'));
+    expect(await listReaders()).toEqual([['mine'], ['other'], ['other']]);
+  });
+
+  test('an empty or broken list does not yield to the one above', async () => {
+    const { at, run } = createProject({ files: { [production]: '', 'production/.age-recipients': '' }, input: 'x' });
+    const refusal = () => captureBadInput(run('encrypt', '--in', at(production), '--key', 'a'));
+    expect(await refusal()).toContain('no recipients are configured');
+    rmSync(at('production/.age-recipients'));
+    symlinkSync('missing', at('production/.age-recipients'));
+    expect(await refusal()).toContain('no recipients are configured');
+  });
+
+  test('a shared file stays shared, and takes no secret through a link with other readers', async () => {
+    const { at, run, read } = createProject({ files: { ...ownList, 'team.yaml': '' }, input: 'open-sesame' });
+    for (const link of ['production/team.yaml', 'group_vars/all.yaml']) symlinkSync('../team.yaml', at(link));
+    symlinkSync('../group_vars', at('production/group_vars'));
+    for (const link of ['production/team.yaml', production])
+      expect(await captureBadInput(run('encrypt', '--in', at(link), '--key', 'a'))).toMatch(
+        /leads to .*team\.yaml, whose readers/,
+      );
+    await run('encrypt', '--in', at('group_vars/all.yaml'), '--key', 'a');
+    expect(await readersOf(read('team.yaml'))).toEqual(['mine']);
+  });
+
+  test('rekey replaces your own key', async () => {
+    const files = { [production]: `a: ${ageBlock(await other.encrypt('x'))}` };
+    const { at, run, read } = createProject({ files, env: both });
+    await run('rekey', at('production'));
+    expect(await readersOf(read(production))).toEqual(['mine']);
+  });
+
+  test('rekey and edit add no readers to what was encrypted for a key outside the list, unless -r is given', async () => {
+    const files = {
+      '.age-recipients': `${mine.recipient}\n${(await createTestIdentity()).recipient}\n`,
+      [production]: `a: ${ageBlock(await other.encrypt('x'))}`,
+      'web.age': await other.encrypt('a: 1'),
+    };
+    const { at, run, read } = createProject({ files, env: { ...both, EDITOR: 'false' } });
+    for (const args of [
+      ['rekey', at('production')],
+      ['edit', at('web.age')],
+    ])
+      expect(await captureBadInput(run(...args))).toContain(`your key ${other.recipient}, which is not in`);
+    expect(read(production)).toBe(files[production]);
+    await run('rekey', at('production'), '-r', mine.recipient);
+    expect(await readersOf(read(production))).toEqual(['mine']);
+  });
+
+  test('rekey says only what the ciphertext tells about added keys', async () => {
+    const third = await createTestIdentity();
+    const { run, messages } = createProject({
+      files: { 'group_vars/all.yaml': `a: ${ageBlock(await mine.encrypt('x'))}` },
+    });
+    const report = async (...others) => {
+      await run('rekey', '-r', [mine, ...others].map(({ recipient }) => recipient).join());
+      return messages
+        .splice(0)
+        .slice(0, -1)
+        .join()
+        .replace(/^.*all\.yaml: /, '');
+    };
+    const former = 'was encrypted for you and 1 other key, which age does not name; added';
+    expect(await report(other)).toBe(`only you could decrypt it; added:\n  ${other.recipient}`);
+    expect(await report(third)).toBe(`${former} possibly any of these:\n  ${third.recipient}`);
+    expect(await report(other, third)).toBe(
+      `${former} at least 1 of these:\n  ${other.recipient}\n  ${third.recipient}`,
+    );
+    expect(await report()).toBe('');
+  });
+});

@@ -6,20 +6,14 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
-  statSync,
-  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { SecretsContext } from '../../../commands/secrets/arguments.ts';
-import { runSecrets } from '../../../commands/secrets/run.ts';
-import { asKonvergeError } from '../../../lib/core/errors.ts';
-import { secret } from '../../../lib/core/secret.ts';
-import { decrypt, isAgeFile } from '../../../lib/secrets/age.ts';
+import { isAgeFile } from '../../../lib/secrets/age.ts';
 import { findAgeValues } from '../../../lib/secrets/vars-text.ts';
-import { ageBlock, createTestIdentity } from '../../support/age-identities.ts';
+import { ageBlock } from '../../support/age-identities.ts';
 import { captureBadInput, createProject, decryptText, mine, mode, other } from './project.ts';
 
 describe('keygen', () => {

@@ -1,25 +1,13 @@
-import {
-  chmodSync,
-  existsSync,
-  mkdirSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  symlinkSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { onTestFinished } from 'vitest';
 import type { SecretsContext } from '../../../commands/secrets/arguments.ts';
 import { runSecrets } from '../../../commands/secrets/run.ts';
 import { asKonvergeError } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
-import { decrypt, isAgeFile } from '../../../lib/secrets/age.ts';
-import { findAgeValues } from '../../../lib/secrets/vars-text.ts';
-import { ageBlock, createTestIdentity } from '../../support/age-identities.ts';
+import { decrypt } from '../../../lib/secrets/age.ts';
+import { createTestIdentity } from '../../support/age-identities.ts';
 
 export const mine = await createTestIdentity();
 export const other = await createTestIdentity();

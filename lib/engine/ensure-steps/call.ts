@@ -108,8 +108,8 @@ export interface Rollback {
   protect(item: Item, converge: () => Promise<Outcome<unknown>>): Promise<Outcome<unknown>>;
   /** Saves the state that the apply replaces. */
   beforeApply(item: Item): Promise<void>;
-  /** Makes the prelude of a command fail if the host has rolled back by itself. */
-  guard(prelude: Script | undefined): Script | undefined;
+  /** Extends the prelude of a command, which then fails if the host has rolled back by itself. */
+  guard(prelude: Script | undefined): Script;
 }
 
 /** Returns the item and those that follow it. */

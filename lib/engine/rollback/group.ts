@@ -7,6 +7,7 @@ import { settingsOf } from '../../resources/rollback/settings.ts';
 import type { Entry } from '../../resources/rollback/store.ts';
 import { undoOf } from '../../resources/rollback/undo.ts';
 import { findGroups } from '../../resources/rollback/with-rollback.ts';
+import { traitsOf } from '../../resources/traits.ts';
 import type { Script } from '../../script/sh.ts';
 import { type EnsureCall, type Item, type Rollback, resourcesOf, unchanged } from '../ensure-steps/call.ts';
 import { resourceTitle } from '../results.ts';
@@ -56,7 +57,7 @@ class Group implements Rollback {
     this.#members = members;
     this.#marker = marker;
     this.#services = members
-      .filter(isChange)
+      .filter((item) => isChange(item) && traitsOf(item.resource).isHandler === true)
       .map(toEntry)
       .filter(({ undo }) => undo.isRunning !== undefined);
     const isPending = marker.state === true;
@@ -87,7 +88,7 @@ class Group implements Rollback {
     this.#applied.add(item.resource);
   }
 
-  guard(prelude: Script | undefined): Script | undefined {
+  guard(prelude: Script | undefined): Script {
     return this.#saved.guard(prelude);
   }
 

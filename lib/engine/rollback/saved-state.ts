@@ -15,6 +15,7 @@ import {
   restoreScript,
   saveScript,
 } from '../../resources/rollback/store.ts';
+import { markProtected } from '../../resources/rollback/undo.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { EnsureContext } from '../ensure-steps/call.ts';
 import { repeatAfterLoss } from '../ensure-steps/lost-command.ts';
@@ -93,8 +94,8 @@ export class SavedState {
     this.#isConfirmed = false;
   }
 
-  guard(prelude: Script | undefined): Script | undefined {
-    return this.#isWatched ? lines(deadlineGuard(this.#id), prelude ?? sh``) : prelude;
+  guard(prelude: Script | undefined): Script {
+    return lines(markProtected, this.#isWatched ? deadlineGuard(this.#id) : sh``, prelude ?? sh``);
   }
 
   /** Does nothing unless there is a change that no login has confirmed. */

@@ -9,6 +9,7 @@ import type { Change, Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toWriteIn } from '../needs-root.ts';
+import { undoneBy } from '../rollback/undo.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { transferTimeout } from './atomic-write.ts';
@@ -32,6 +33,7 @@ import { beginStaging, requireProgram, stagingErrors, stagingName } from './stag
 import { tarStream } from './tar-stream.ts';
 import { fromByteString, toByteString } from './text-lines.ts';
 import { exclusionMatcher, groupByDirectory, type TreeNode, type TreeState, treeProbe } from './tree-probe.ts';
+import { type TreeSteps, undoTree } from './tree-undo.ts';
 
 export interface TreeOptions {
   /** The directory on the controller whose entries are copied. A relative path starts in the role's `files/`. */
@@ -67,6 +69,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     throw badInput(`tree ${path}: refusing to prune a system directory`, { fix: 'use a subdirectory, or omit prune' });
   if (links !== 'preserve' && links !== 'follow')
     throw badInput(`tree ${path}: links is not valid`, { fix: "use 'preserve' or 'follow'" });
+
   const ownership = resolveTreeOwnership(path, options);
   const isExcluded = exclusionMatcher([...exclude, `/${stagingName}`]);
   const { entries, digest } = localTree(`tree ${path}`, options.from, { isExcluded, followLinks: links === 'follow' });
@@ -75,6 +78,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
   const watched = entries
     .filter(({ type }) => prune || type !== 'directory')
     .map((entry) => posix.join(dest, entry.path));
+
   return {
     ...kindWithTraits('tree', { paths: 'sync', needsStamp: true, subjects: listSubjects(desired) }),
     id: path,
@@ -85,6 +89,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     evidence: withClaims(evidenceOf([digest, ownership, prune], prune ? [dest, ...watched] : watched), () =>
       listClaims(desired),
     ),
+    ...undoneBy((state: TreeState) => undoTree(dest, planTree(desired, state), state)),
   };
 }
 
@@ -224,14 +229,8 @@ interface DesiredTree {
   readonly isExcluded: (path: string) => boolean;
 }
 
-interface TreePlan {
+interface TreePlan extends TreeSteps {
   readonly changes: readonly Change[];
-  /** The entries to create or replace. */
-  readonly send: readonly LocalEntry[];
-  /** The paths to remove first, as byte strings. */
-  readonly remove: readonly string[];
-  /** The existing directories whose owner or mode differs. */
-  readonly adjust: readonly string[];
   /** The paths that have the wrong type and may not be removed. */
   readonly conflicts: readonly string[];
 }

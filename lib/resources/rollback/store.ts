@@ -86,7 +86,7 @@ const copyDir = (path: string): Script => sh`"$saved"/${shortHash(path)}`;
 function saveEntry(entry: Entry): Script {
   const { resource, undo } = entry;
   const ownPaths = restorablePaths(resource);
-  const paths = [...ownPaths, ...(undo.paths ?? [])];
+  const paths = [...(undo.ownPaths ?? ownPaths), ...(undo.paths ?? [])];
   const stamps = ownPaths.length === 0 ? [] : [stampPath(resource)];
   const records = [...stamps, ...(undo.records ?? [])];
 

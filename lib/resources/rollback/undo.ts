@@ -1,6 +1,6 @@
 // What a rollback does for one resource.
 
-import type { Script } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import { type AnyResource, effectOf } from '../contract.ts';
 import { restorablePaths } from '../handlers/rollback.ts';
 
@@ -9,6 +9,8 @@ import { restorablePaths } from '../handlers/rollback.ts';
  * can run them without the controller. Each must be safe to repeat. `$saved` is the directory of the resource's copies.
  */
 export interface Undo {
+  /** Replaces `restorablePaths`, for a resource that changes only some of them. */
+  readonly ownPaths?: readonly string[];
   /** Further paths to save and restore. */
   readonly paths?: readonly string[];
   /** Prints the current state into `$saved/state`. */
@@ -40,3 +42,9 @@ export const undoOf = (resource: AnyResource & Undoable, state: unknown): Undo =
 
 export const isRestorable = (resource: AnyResource & Undoable): boolean =>
   effectOf(resource) !== 'change' || resource[undoKey] !== undefined || restorablePaths(resource).length > 0;
+
+/** Precedes the commands of a change within `withRollback`, and those that undo it. */
+export const markProtected: Script = sh`konverge_protected=1`;
+
+/** Exits 0 after `markProtected`. A step that can leave a service worse off than its failure would needs this. */
+export const isProtected: Script = sh`[ "\${konverge_protected-}" ]`;

@@ -135,10 +135,11 @@ export function sessionOn(shell: Shell, environment?: RunEnvironment, host = 'lo
       trips += 1;
       collectScripts(scripts, stdin);
       // The prelude writes to /var/lib, of which only a sandbox has its own copy.
-      if (prelude !== undefined && environment?.env?.['MEMORY'] !== undefined) await runOn(shell, prelude, environment);
+      const hasPrelude = prelude !== undefined && environment?.env?.['MEMORY'] !== undefined;
       const results: CommandResult[] = [];
       for (const [i, script] of scripts.entries()) {
-        results.push(await runOn(shell, script, environment, i === 0 ? stdin : ''));
+        const whole = i === 0 && hasPrelude ? lines(prelude, script) : script;
+        results.push(await runOn(shell, whole, environment, i === 0 ? stdin : ''));
       }
       if (results[0] !== undefined) onStdout?.(results[0].stdout);
       return results;

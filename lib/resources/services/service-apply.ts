@@ -4,6 +4,7 @@ import { statePath } from '../../script/state-dir.ts';
 import type { Writer } from '../contract.ts';
 import { discardBackups, restoreFiles } from '../handlers/rollback.ts';
 import { stdoutUnlessLost } from '../incomplete-output.ts';
+import { isProtected } from '../rollback/undo.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
@@ -178,8 +179,12 @@ export const startScript = (unit: string, verb: 'start' | 'restart'): Script => 
 systemctl reset-failed -- ${unit} >/dev/null 2>&1
 ${verb === 'restart' && unit.endsWith('.socket') ? restartSocket(unit) : sh`systemctl ${verb} -- ${unit}`} || fail ${`failed to ${verb}`}`;
 
-/** systemd closes a socket whose service is active, and then refuses to open it. The service starts again in any case. */
+/**
+ * systemd closes a socket whose service is active, and then refuses to open it. Without a rollback, the service is not
+ * stopped for that: it still has the old listener, and would not start again if the new one fails.
+ */
 const restartSocket = (unit: string): Script => sh`systemctl restart -- ${unit} || (
+  ${isProtected} || exit
   triggered=$(property Triggers)
   [ -n "$triggered" ] && systemctl is-active --quiet -- "$triggered" && systemctl stop -- "$triggered" || exit
   systemctl reset-failed -- ${unit} "$triggered"

@@ -2,7 +2,7 @@
 
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
-import type { Undo } from '../rollback/undo.ts';
+import { markProtected, type Undo } from '../rollback/undo.ts';
 import { disableScript, prelude, stabilityCheck, startScript } from './service-apply.ts';
 import { startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
@@ -18,7 +18,7 @@ was_down() { case $(before ActiveState) in inactive | failed | '') ;; *) return 
  */
 export function undoService(unit: string, user: string | undefined, reloadCommand: Script | undefined): Undo {
   const manager = user === undefined ? sh`` : selectUserManager(user);
-  const setUp = lines(manager, prelude(unit), defineSavedState);
+  const setUp = lines(markProtected, manager, prelude(unit), defineSavedState);
   return {
     snapshot: lines(manager, sh`systemctl show -p ActiveState,UnitFileState,InvocationID -- ${unit} 2>/dev/null || :`),
     revert: lines(setUp, forgetLoadedContents(unit, user), revertScript(unit)),

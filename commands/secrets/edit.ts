@@ -10,7 +10,7 @@ import { hasSharedMemory, withPrivateDirectory } from '../../lib/secrets/private
 import { parseVarsText } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
-import { checkNewReaders, findReaders, refuseLinkToOtherReaders } from './readers.ts';
+import { describeNewReaders, findReaders, refuseLinkToOtherReaders } from './readers.ts';
 
 /** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {
@@ -21,7 +21,7 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
   const readers = await findReaders(requested, context, file);
   refuseLinkToOtherReaders(file, readers, context);
   const before = await decryptFile(file, context);
-  const added = await checkNewReaders(readFileSync(file), file, readers, context.env);
+  const added = await describeNewReaders(readFileSync(file), readers, context.env);
 
   const after = await withPrivateDirectory((folder, signal) => {
     const draft = join(folder, basename(file).replace(/\.age$/, ''));

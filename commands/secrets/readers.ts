@@ -72,26 +72,19 @@ async function findFormerReaders(ciphertext: Buffer, env: Environment): Promise<
   return { count: await countRecipients(ciphertext), own: [...own] };
 }
 
-/**
- * Says whom encrypting again adds. Returns undefined if that is certainly nobody.
- * @throws BadInput if the recipients file has more keys, but not the one that decrypts it, so that it was meant for others
- */
-export async function checkNewReaders(
+/** Says whom encrypting again adds. Returns undefined if that is certainly nobody. */
+export async function describeNewReaders(
   ciphertext: Buffer,
-  location: string,
   { keys, list }: Readers,
   env: Environment,
 ): Promise<string | undefined> {
   const former = await findFormerReaders(ciphertext, env);
-  // Replacing or removing your own key adds no reader.
-  const isUnlisted = list !== undefined && !former.own.some((key) => keys.includes(key));
-  if (isUnlisted && keys.length > former.count) {
-    const message = `is encrypted for your key ${former.own.join(', ')}, which is not in ${displayPath(list)}, so it may not be meant for the keys there`;
-    throw badInput(`${location}  ${message}; nothing was written`, {
-      fix: `list its readers in a ${recipientsFile} in or above its directory; or, to hand it over to other keys, name them with --recipient`,
-    });
-  }
-  return describeAdded(former, keys);
+  const added = describeAdded(former, keys);
+  if (list === undefined || added === undefined || former.own.some((key) => keys.includes(key))) return added;
+
+  // That is intended in a handover, and a mistake for data that was encrypted with --recipient.
+  const advice = `if it is not meant for these readers, restore the file before you commit, and put a ${recipientsFile} beside it`;
+  return `${added}\nYour key that decrypted it is not in ${displayPath(list)}; ${advice}.`;
 }
 
 function describeAdded({ count, own }: FormerReaders, keys: readonly string[]): string | undefined {

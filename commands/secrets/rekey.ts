@@ -9,7 +9,7 @@ import { createDecryptor, type DecryptResult } from '../../lib/secrets/decryptor
 import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
-import { checkNewReaders, displayPath, findReaders, type Readers } from './readers.ts';
+import { describeNewReaders, displayPath, findReaders, type Readers } from './readers.ts';
 
 interface RekeyedFile {
   readonly file: string;
@@ -17,7 +17,7 @@ interface RekeyedFile {
   /** The number of encrypted values. An encrypted file counts as one. */
   readonly values: number;
   readonly readers: Readers;
-  /** The distinct results of `checkNewReaders`. */
+  /** The distinct results of `describeNewReaders`. */
   readonly added: readonly string[];
 }
 
@@ -73,7 +73,7 @@ async function rekeyFile(
   const added = new Set<string>();
   const open = async (ciphertext: Buffer, kind: 'value' | 'file', at: string): Promise<Secret<string>> => {
     const plain = requirePlainText(await decrypt(ciphertext, kind), at);
-    const addition = await checkNewReaders(ciphertext, at, readers, context.env);
+    const addition = await describeNewReaders(ciphertext, readers, context.env);
     if (addition !== undefined) added.add(addition);
     return plain;
   };

@@ -1,7 +1,7 @@
 // Gives a provisional note at the end of the run, if it is still true then.
 
 import { abortable } from '../core/async.ts';
-import { type ProvisionalNote, provisionalNotes } from '../resources/provisional-notes.ts';
+import { findProvisionalNote, type ProvisionalNote } from '../resources/provisional-notes.ts';
 import { historyOf, type RunState } from './context.ts';
 import type { Emit } from './emit.ts';
 
@@ -16,7 +16,7 @@ export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
   const held = new Map<string, () => Promise<void>>();
   return {
     emit(event) {
-      const note = event.type === 'note' ? provisionalNotes.get(event.id) : undefined;
+      const note = event.type === 'note' ? findProvisionalNote(event.id, event.text) : undefined;
       if (event.type !== 'note' || note === undefined) return run.emit(event);
       held.set(JSON.stringify(event), async () => {
         const isDropped = await abortable(isUntrue(run, event.host, note), abandoned).catch(() => false);

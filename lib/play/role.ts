@@ -46,7 +46,8 @@ export interface Context extends HostHandle {
   readonly secretTemplate: (name: string, data: object) => Secret<string>;
   /**
    * Shows one informational line under the host. With `summary`, the line is instead shown once at the end, if a run of
-   * one play that starts with this role succeeds without changes. A project can accept the note by its `id`, by default the role's name.
+   * only this role, or of a playbook that has its name and starts with it, succeeds without changes.
+   * A project can accept the note by its `id`, by default the role's name.
    */
   readonly note: (text: string, options?: { readonly summary?: boolean; readonly id?: string }) => void;
 }

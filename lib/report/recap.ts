@@ -41,22 +41,21 @@ export interface RecapFormatterOptions extends RecapOptions {
 /** Returns a function that takes every event. It returns the result for `run-end` and undefined for all other events. */
 export function createResultCollector(): (event: RunEvent) => RunResult | undefined {
   const failures: KonvergeError[] = [];
-  const plays = new Set<string>();
   const roles = new Set<string>();
   const summaries = new Set<string>();
   const notes = createNoteCollector();
   let check = false;
+  let playbook = '';
   return (event) => {
     notes.show(event);
-    if (event.type === 'run-start') check = event.check;
+    if (event.type === 'run-start') ({ check, playbook } = event);
     if (event.type === 'host-failed') failures.push(event.error.at({ host: event.host }));
-    if (event.type === 'role-start') plays.add(event.play);
     if (event.type === 'role-start') roles.add(event.role);
     if (event.type === 'summary' && event.role === [...roles][0]) summaries.add(event.text);
     if (event.type !== 'run-end') return undefined;
 
     // In `verify`, the checks of the add-ons follow the role that has the summary.
-    const hasOnePurpose = roles.size === 1 || plays.size === 1;
+    const hasOnePurpose = roles.size === 1 || [...roles][0] === playbook;
     return { ...event, failures, notes: notes.notes(), check, summary: hasOnePurpose ? [...summaries] : [] };
   };
 }

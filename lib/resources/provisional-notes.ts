@@ -12,18 +12,13 @@ export interface ProvisionalNote {
 
 const firewall = firewallProbe();
 
-function parseIsActive(output: Buffer): boolean {
-  const { ufw, firewalld } = firewall.parse(output);
-  return ufw?.isActive === true || firewalld?.isActive === true;
-}
+/** Returns undefined for any other note, and for one about another host, whose text starts with that. */
+export function findProvisionalNote(id: string | undefined, text: string): ProvisionalNote | undefined {
+  const name = (['ufw', 'firewalld'] as const).find((each) => text.startsWith(`${each} `));
+  if (id !== 'firewall-inactive' || name === undefined) return undefined;
 
-/** By id. */
-export const provisionalNotes: ReadonlyMap<string | undefined, ProvisionalNote> = new Map([
-  [
-    'firewall-inactive',
-    {
-      settings: ['firewall running', 'unit firewalld running'],
-      isUntrue: { script: firewall.script, parse: parseIsActive },
-    },
-  ],
-]);
+  return {
+    settings: ['firewall running', ...(name === 'firewalld' ? ['unit firewalld running'] : [])],
+    isUntrue: { script: firewall.script, parse: (output) => firewall.parse(output)[name]?.isActive === true },
+  };
+}

@@ -49,28 +49,12 @@ describe('readers', () => {
     expect(await readersOf(read('team.yaml'))).toEqual(['mine']);
   });
 
-  test('rekey replaces your own key', async () => {
+  test('rekey hands data over to a list without your key, and warns of that', async () => {
     const files = { [production]: `a: ${ageBlock(await other.encrypt('x'))}` };
-    const { at, run, read } = createProject({ files, env: both });
+    const { at, run, read, messages } = createProject({ files, env: both });
     await run('rekey', at('production'));
     expect(await readersOf(read(production))).toEqual(['mine']);
-  });
-
-  test('rekey and edit add no readers to what was encrypted for a key outside the list, unless -r is given', async () => {
-    const files = {
-      '.age-recipients': `${mine.recipient}\n${(await createTestIdentity()).recipient}\n`,
-      [production]: `a: ${ageBlock(await other.encrypt('x'))}`,
-      'web.age': await other.encrypt('a: 1'),
-    };
-    const { at, run, read } = createProject({ files, env: { ...both, EDITOR: 'false' } });
-    for (const args of [
-      ['rekey', at('production')],
-      ['edit', at('web.age')],
-    ])
-      expect(await captureBadInput(run(...args))).toContain(`your key ${other.recipient}, which is not in`);
-    expect(read(production)).toBe(files[production]);
-    await run('rekey', at('production'), '-r', mine.recipient);
-    expect(await readersOf(read(production))).toEqual(['mine']);
+    expect(messages[0]).toContain(`added:\n  ${mine.recipient}\nYour key that decrypted it is not in`);
   });
 
   test('rekey says only what the ciphertext tells about added keys', async () => {

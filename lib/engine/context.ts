@@ -29,7 +29,7 @@ import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
-import type { Turns } from './rollback/turns.ts';
+import type { RoleTurns, Turns } from './rollback/turns.ts';
 import type { DeclarationTracker, RoleTracker } from './undeclared/tracker.ts';
 import type { StartActivity } from './waiting.ts';
 import type { Watches } from './watches.ts';
@@ -145,6 +145,7 @@ interface RoleExecution {
   readonly calls: CallTracker;
   readonly failures: FailureLog;
   readonly checkHandlers: HandlerCheck;
+  readonly turns: RoleTurns | undefined;
   readonly watches: Watches | undefined;
   readonly tracker: RoleTracker | undefined;
 }
@@ -155,15 +156,16 @@ export function createLiveContext(
   connected: ConnectedHost,
   step: { readonly role: string; readonly dir: string | undefined; readonly watches?: Watches },
   probes: ProbeSource = liveProbes,
-): { readonly context: Context; readonly calls: CallTracker; readonly failures: FailureLog } {
+): Pick<RoleExecution, 'calls' | 'failures' | 'turns'> & { readonly context: Context } {
   const { role, dir, watches } = step;
   const host = connected.host.name;
   const calls = createCallTracker();
   const failures = createFailureLog();
   const checkHandlers = createHandlerCheck();
+  const turns = run.turns?.startRole();
   const tracker = run.declarations?.startRole(connected, role, failures);
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, dir, host, probes, calls, failures, checkHandlers, watches, tracker });
+    createHandle(run, target, { role, dir, host, probes, calls, failures, checkHandlers, turns, watches, tracker });
   const context = buildContext({ ...run, tracker }, step, {
     ...toHandle(connected),
     on: (name) =>
@@ -180,7 +182,7 @@ export function createLiveContext(
         summary ? { type: 'summary', host, role, text } : { type: 'note', host, role, ...omitUndefined({ id }), text },
       ),
   });
-  return { context, calls, failures };
+  return { context, calls, failures, turns };
 }
 
 function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecution): HostHandle {
@@ -272,7 +274,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     },
     reportOutput: (what, line) => run.emit({ type: 'output', host, role, what, line }),
     reportRollback: (id, status, resources) => run.emit({ type: 'rollback', host, role, ...on, id, status, resources }),
-    turns: run.turns,
+    turns: execution.turns,
     logIn: target.logIn,
   };
 }

@@ -298,21 +298,26 @@ function blame(run: ScheduledRun, { play, blamed }: RunningPlay, host: string, e
 /** @throws the role's error, with its location */
 async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, probes?: ProbeSource): Promise<void> {
   const changes = trackChanges(run.emit);
-  const { context, calls, failures } = createLiveContext({ ...run, emit: changes.emit }, connected, step, probes);
+  const live = createLiveContext({ ...run, emit: changes.emit }, connected, step, probes);
+  const { context, calls, failures, turns } = live;
   const explain = (error: KonvergeError): KonvergeError =>
     changes.annotate(withProgramFix(error, run.suggestProgramFix));
   const place = { host: connected.host.name, role: step.role };
   const reportRescued = (thrown?: KonvergeError): void => {
     for (const error of failures.rescued(thrown)) run.emit({ type: 'rescued', ...place, error: explain(error) });
   };
+
   try {
     await step.prepared.run(context);
     await calls.finish();
   } catch (error) {
     await calls.finish().catch(() => undefined);
+    turns?.finish(false);
     reportRescued(asKonvergeError(error));
     throw withSourceLocation(explain(asKonvergeError(error)).at(place));
   }
+
+  turns?.finish(true);
   reportRescued();
 }
 

@@ -7,6 +7,7 @@ import type { AnyResource, PriorChanges, Writer } from '../resources/contract.ts
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
 import { contentToBuffer } from '../resources/files/atomic-write.ts';
 import { queryOf } from '../resources/query.ts';
+import { isRollbackMarker } from '../resources/rollback/with-rollback.ts';
 import { FakeMachine } from './host-state.ts';
 import { fakeFacts, host, requireHost } from './hosts.ts';
 import { probeOutput } from './probe-output.ts';
@@ -44,13 +45,13 @@ export async function planRole(
 ): Promise<Plan> {
   const target = requireHost(hosts, on);
   const hostFacts = fakeFacts(target, family, facts);
-  const { resources, notes, isPartial } = await runOffline(
-    hostFacts,
-    step.prepare(target, hosts),
-    step.dir,
-    target,
-    hosts,
-  );
+  const {
+    resources: ensured,
+    notes,
+    isPartial,
+  } = await runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts);
+
+  const resources = ensured.filter((resource) => !isRollbackMarker(resource));
   families.set(resources, hostFacts.os.family);
   if (isPartial) partialPlans.add(resources);
   return { resources, notes: [...notes, ...takeProjectNotes()] };

@@ -56,7 +56,6 @@ describe('chrony', () => {
       'file /etc/chrony/chrony.conf',
       'unit chrony.service.d/konverge-container.conf',
       'service chrony.service',
-      'rollback chrony.service',
     ]);
     const content = plannedContent(await plan(serving, container), '/etc/chrony/chrony.conf');
     expect(content).toContain('\nlocal stratum 10 orphan\nallow 10.0.0.0/24\n');

@@ -30,7 +30,6 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
         'absent /etc/buildkit/konverge-proxy.env',
         'service buildkit.service',
         'gate buildkitd has a worker',
-        'rollback buildkit.service',
       ],
     ],
   ])('plans the resources of %s', async (_, step, names) => {

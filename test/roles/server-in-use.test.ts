@@ -41,7 +41,6 @@ describe('chrony', () => {
       'service systemd-timesyncd.service',
       'pkg chrony tzdata',
       'service chrony.service',
-      'rollback chrony.service',
     ]);
     await expect(planRole(chrony({ ...vars, nts: true }))).rejects.toThrow('have no effect');
   });

@@ -16,7 +16,7 @@ import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
 import type { LogIn } from '../rollback/new-login.ts';
-import type { Turns } from '../rollback/turns.ts';
+import type { RoleTurns } from '../rollback/turns.ts';
 import type { Watches } from '../watches.ts';
 import type { UnprivilegedUser } from '../without-root.ts';
 import type { WriterSession } from '../writer.ts';
@@ -56,7 +56,7 @@ export interface EnsureContext {
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
   reportOutput(command: string, line: string): void;
   reportRollback?(id: string, status: RollbackStatus, resources: readonly string[]): void;
-  readonly turns?: Turns | undefined;
+  readonly turns?: RoleTurns | undefined;
   /** Fake hosts lack it. */
   readonly logIn?: LogIn | undefined;
 }

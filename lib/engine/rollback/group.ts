@@ -6,7 +6,7 @@ import { loginOf } from '../../resources/rollback/login-check.ts';
 import { settingsOf } from '../../resources/rollback/settings.ts';
 import type { Entry } from '../../resources/rollback/store.ts';
 import { undoOf } from '../../resources/rollback/undo.ts';
-import { findGroups } from '../../resources/rollback/with-rollback.ts';
+import { findGroups, isRollbackMarker } from '../../resources/rollback/with-rollback.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import type { Script } from '../../script/sh.ts';
 import { type EnsureCall, type Item, type Rollback, resourcesOf, unchanged } from '../ensure-steps/call.ts';
@@ -29,7 +29,7 @@ export function startRollbacks(call: EnsureCall): void {
   }
 }
 
-const isMarker = ({ resource }: Item): boolean => resource.kind === 'rollback';
+const isMarker = ({ resource }: Item): boolean => isRollbackMarker(resource);
 const isChange = (item: Item): boolean => effectOf(item.resource) === 'change' && !isMarker(item);
 const toEntry = ({ resource, state }: Item): Entry => ({ resource, undo: undoOf(resource, state) });
 
@@ -75,8 +75,7 @@ class Group implements Rollback {
       this.#hasChanged ||= outcome.status === 'changed';
       return outcome;
     } catch (thrown) {
-      // The other hosts are refused afterwards, so that the cause is the first failure of the run.
-      throw await this.#rollBack(asKonvergeError(thrown)).finally(() => this.#endTurn?.(false));
+      throw await this.#rollBack(item, asKonvergeError(thrown)).finally(() => this.#endTurn?.(false));
     }
   }
 
@@ -84,6 +83,7 @@ class Group implements Rollback {
     if (!isChange(item)) return;
     const next = toEntry(item);
     const services = this.#applied.size === 0 ? this.#services : [];
+    if (services.some(({ undo }) => undo.isRunning)) await this.#saved.forgetFirstInstallation();
     await this.#saved.save([...services, next], next);
     this.#applied.add(item.resource);
   }
@@ -172,11 +172,13 @@ class Group implements Rollback {
   }
 
   /** Returns the error to report. */
-  async #rollBack(error: KonvergeError): Promise<KonvergeError> {
+  async #rollBack(item: Item, error: KonvergeError): Promise<KonvergeError> {
     const { context } = this.#call;
     const { host } = context.session;
-    if (!this.#saved.exists) return error;
-    const { deadlineSeconds } = this.#saved;
+    const { exists, wasPending, deadlineSeconds } = this.#saved;
+    // A rejected change, such as an invalid file, says nothing about the changes of an interrupted run.
+    const isRejected = isChange(item) && !this.#hasChanged && error.details.touched === false;
+    if (!exists || (isRejected && wasPending && deadlineSeconds === undefined)) return error;
     if (isUnreachable(error, host) && deadlineSeconds === undefined) return unreachedError(error, undefined);
 
     const result = await this.#saved.restore();
@@ -185,8 +187,7 @@ class Group implements Rollback {
 
     const scope = { restored: [...this.#applied].map(resourceTitle), kept: this.#listKept().map(resourceTitle) };
     for (const resource of this.#applied) context.changed.delete(resource);
-    const wasUntouched = !this.#hasChanged && !this.#saved.wasPending && error.details.touched === false;
-    if (result.status === 'restored' && wasUntouched) return error;
+    if (result.status === 'restored' && isRejected && !wasPending) return error;
 
     context.reportRollback?.(this.#marker.resource.id, result.status, scope.restored);
     return result.status === 'restored'

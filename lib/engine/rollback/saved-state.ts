@@ -9,6 +9,7 @@ import { stdoutUnlessLost } from '../../resources/incomplete-output.ts';
 import {
   confirmScript,
   deadlineGuard,
+  discardFirstInstallationScript,
   discardScript,
   type Entry,
   goneExitCode,
@@ -72,6 +73,13 @@ export class SavedState {
   /** Undefined unless the host rolls back by itself. */
   get deadlineSeconds(): number | undefined {
     return this.#isWatched ? this.#secondsToWatch() : undefined;
+  }
+
+  /** A running service is a better state to return to than the empty host that an interrupted first installation has saved. */
+  async forgetFirstInstallation(): Promise<void> {
+    if (!this.wasPending || this.#login !== undefined) return;
+    const script = discardFirstInstallationScript(this.#id);
+    await repeatAfterLoss(() => writerOn(this.#context.session).run(script, { what: 'read the previous state' }));
   }
 
   /** Adds the entries, and renews the deadline. */

@@ -22,58 +22,81 @@ export interface Turn {
 
 export type EndTurn = (hasSucceeded: boolean) => void;
 
-export interface Turns {
+/** The turns of one execution of a role. */
+export interface RoleTurns {
   /** Waits until the host may make the change. Always call the result. @throws Refused if a trial has failed */
   take(turn: Turn): Promise<EndTurn>;
+  /** Ends the trials that have failed. If the role has caught the failure, the other hosts go on, and can catch it too. */
+  finish(hasSucceeded: boolean): void;
+}
+
+export interface Turns {
+  startRole(): RoleTurns;
 }
 
 export function createTurns(): Turns {
+  const waitForTrial = createTrials();
+  const waitForCopies = createCopyLocks();
+  return {
+    startRole() {
+      const failedTrials: EndTurn[] = [];
+      return {
+        async take(turn) {
+          // Others may be waiting for this role, so its fallback must not wait for them.
+          const endTrial = failedTrials.length > 0 ? undefined : await waitForTrial(turn);
+          const releaseCopies = await waitForCopies(turn);
+          return (hasSucceeded) => {
+            releaseCopies();
+            if (hasSucceeded) endTrial?.(true);
+            else if (endTrial !== undefined) failedTrials.push(endTrial);
+          };
+        },
+        finish: (hasSucceeded) => failedTrials.forEach((endTrial) => endTrial(hasSucceeded)),
+      };
+    },
+  };
+}
+
+function createTrials(): (turn: Turn) => Promise<EndTurn | undefined> {
   /** By group and change. The trials of a group run in the order of its map. */
   const trials = new Map<string, Map<string, Trial>>();
   /** By group and subject. */
-  const trialCounts = new Map<string, number>();
-  /** The roles of several hosts may ensure one group on the same host, where it has only one set of copies. */
-  const lastUses = new Map<string, Promise<unknown>>();
+  const counts = new Map<string, number>();
 
-  async function waitForTrial({ host, group, change, subject = '' }: Turn): Promise<EndTurn | undefined> {
+  return async ({ host, group, change, subject = '' }) => {
     if (change === undefined) return undefined;
     const ofGroup = getOrAdd(trials, group, () => new Map<string, Trial>());
     const earlier = ofGroup.get(change) ?? [...ofGroup.values()].at(-1);
     const own = createSignal<string | undefined>();
 
     const countKey = `${group} ${subject}`;
-    const count = trialCounts.get(countKey) ?? 0;
+    const count = counts.get(countKey) ?? 0;
     if (!ofGroup.has(change) && count < maxTrials) {
       ofGroup.set(change, own.promise);
-      trialCounts.set(countKey, count + 1);
+      counts.set(countKey, count + 1);
     }
 
-    // The host that has failed may try again.
     const failedHost = await earlier;
-    if (failedHost === undefined || failedHost === host)
-      return (hasSucceeded) => own.resolve(hasSucceeded ? undefined : host);
+    if (failedHost === undefined) return (hasSucceeded) => own.resolve(hasSucceeded ? undefined : host);
 
     own.resolve(failedHost);
     throw refused(`not changed, because a change failed on ${failedHost}`, {
       fix: `correct the error of ${failedHost}, and run again; if only that host has the fault, leave it out with --limit`,
     });
-  }
+  };
+}
 
-  return {
-    async take(turn) {
-      const endTrial = await waitForTrial(turn);
+/** The roles of several hosts may ensure one group on the same host, where it has only one set of copies. */
+function createCopyLocks(): (turn: Turn) => Promise<() => void> {
+  const lastUses = new Map<string, Promise<unknown>>();
+  return async ({ host, group }) => {
+    const key = `${host} ${group}`;
+    const previousUse = lastUses.get(key);
+    const use = createSignal<void>();
+    lastUses.set(key, use.promise);
 
-      const key = `${turn.host} ${turn.group}`;
-      const previousUse = lastUses.get(key);
-      const use = createSignal<void>();
-      lastUses.set(key, use.promise);
-      await previousUse;
-
-      return (hasSucceeded) => {
-        use.resolve();
-        endTrial?.(hasSucceeded);
-      };
-    },
+    await previousUse;
+    return () => use.resolve();
   };
 }
 

@@ -128,6 +128,10 @@ export const confirmScript = (id: string): Script =>
 
 export const discardScript = (id: string): Script => groupScript(id, sh`! lock_group || discard_group`);
 
+/** Discards the state unless one of its services was running. */
+export const discardFirstInstallationScript = (id: string): Script =>
+  groupScript(id, sh`! lock_group || grep -qsE '^ActiveState=(active|reloading)$' "$group"/*/state || discard_group`);
+
 /** The output is held back until the end, so that a lost connection cannot fail a step. */
 export const restoreScript = (id: string): Script =>
   groupScript(

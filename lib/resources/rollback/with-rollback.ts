@@ -57,6 +57,8 @@ function nameGroup(resources: readonly AnyResource[]): string {
   return (changing.find((resource) => traitsOf(resource).isHandler) ?? changing[0])?.id ?? '';
 }
 
+export const isRollbackMarker = (resource: Marker): boolean => resource[sizeKey] !== undefined;
+
 /** The indexes of a group's first resource and of its marker. */
 export interface GroupRange {
   readonly first: number;

@@ -107,7 +107,7 @@ const validationScript = ({ script, savedPaths }: Validation): Script => sh`
 if ! ( ${script}
 ) </dev/null; then
   ${restoreFiles(savedPaths)}
-  systemctl daemon-reload
+  if ${savedPaths.some((path) => path.includes('/systemd/')) ? sh`:` : sh`[ "$(property NeedDaemonReload)" = yes ]`}; then systemctl daemon-reload; fi
   cat "$log" >&3
   if [ -z "$unrestored" ]; then exit ${rolledBackExitCode}; fi
   exit ${rollbackFailedExitCode}

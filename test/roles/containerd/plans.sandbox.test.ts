@@ -35,7 +35,6 @@ describe('containerd', () => {
       'command devices cgroups',
       'service containerd.service',
       'gate containerd CRI plugin is ready',
-      'rollback containerd.service',
       'credentials no longer in the vars',
     ]);
   });

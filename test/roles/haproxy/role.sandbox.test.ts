@@ -28,7 +28,6 @@ describe('the plan', () => {
       'pkg haproxy',
       `file ${path}`,
       'service haproxy.service',
-      'rollback haproxy.service',
       'command watch the old workers of haproxy.service',
       ...backends.map(({ name }) => `command enable haproxy backend ${name}`),
     ]);

@@ -25,7 +25,6 @@ describe('the plan', () => {
       `file ${script}`,
       `file ${path}`,
       'service keepalived.service',
-      'rollback keepalived.service',
     ]);
   });
 

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { connectionLost } from '../../../../lib/core/errors.ts';
 import {
   type Ensurable,
   file,
@@ -68,7 +69,6 @@ const killedAfter = (resources: readonly Ensurable[]) =>
     ...works,
     diff: () => [{ path: 'wait' }],
     apply: async () => {
-      const { connectionLost } = await import('../../../../lib/core/errors.ts');
       throw connectionLost('killed', { touched: true });
     },
   });
@@ -188,6 +188,30 @@ test('after a killed run, --check has a note, and the next run returns to the la
   await run(box, () => killedAfter(app('better\n').slice(0, -1)));
   expect(await run(box, () => app('better\n'))).toEqual(nothing);
   expect(await state(box)).toBe('active better better');
+});
+
+test('a role that catches the failure applies its fallback on all hosts', async () => {
+  const boxes = await Promise.all([installed(), installed()]);
+  const role = tasks('app', ({ ensure }) => ensure(app('crash\n')).catch(() => ensure(app('better\n'))));
+  const events = await runLocalPlay(role, 2, (name) => boxes[Number(name.slice(3)) - 1].environment);
+  expect(events.filter(({ type }) => type === 'host-failed')).toEqual([]);
+  expect(await Promise.all(boxes.map(state))).toEqual(['active better better', 'active better better']);
+});
+
+test('after a killed first installation, a failed change does not remove the running service', async () => {
+  const box = await withSystemd();
+  await run(box, () => killedAfter(app('good\n').slice(0, -1)));
+  expect((await run(box, () => app('crash\n'))).errors).toEqual([expect.stringContaining('rolled back')]);
+  expect(await state(box)).toBe('active good good');
+});
+
+test('an invalid file does not roll back the changes of a killed run', async () => {
+  const box = await installed();
+  await run(box, () => killedAfter(app('better\n').slice(0, -1)));
+  const invalid = file('/etc/app.conf', { content: 'x', validate: () => sh`false` });
+  const { rollbacks } = await run(box, () => withRollback(invalid, service('app', { restartOn: [invalid] })));
+  expect(rollbacks).toEqual([]);
+  expect(await state(box)).toMatch(/^active better better group-\w+$/);
 });
 
 test('a rollback that fails says so, and the next run with good settings succeeds', async () => {

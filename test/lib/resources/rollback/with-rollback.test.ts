@@ -106,13 +106,18 @@ test('a rollback within another one is a part of it', async () => {
 });
 
 /** Starts a turn for each change, and returns the hosts that may act at once in each round. */
-async function rounds(changes: readonly (string | undefined)[], failing = '') {
+async function rounds(changes: readonly (string | undefined)[], failing = '', isCaught = false) {
   const turns = createTurns();
   const acting = new Map<string, (hasSucceeded: boolean) => void>();
   const refused: string[] = [];
   for (const [i, change] of changes.entries()) {
-    turns.take({ host: `h${i}`, group: 'app', change, subject: change?.match(/^\w+(?==)/)?.[0] ?? '' }).then(
-      (end) => acting.set(`h${i}`, end),
+    const role = turns.startRole();
+    role.take({ host: `h${i}`, group: 'app', change, subject: change?.match(/^\w+(?==)/)?.[0] ?? '' }).then(
+      (end) =>
+        acting.set(`h${i}`, (hasSucceeded) => {
+          end(hasSucceeded);
+          role.finish(hasSucceeded || isCaught);
+        }),
       () => refused.push(`h${i}`),
     );
   }
@@ -149,4 +154,8 @@ test('first installations run in parallel', async () => {
 
 test('after a failed trial, the hosts with any change of the group are refused', async () => {
   expect(await rounds(['a', 'a', 'b', 'c', 'd'], 'h0')).toEqual({ rounds: ['h0'], refused: ['h1', 'h2', 'h3', 'h4'] });
+});
+
+test('if the role catches the failure of a trial, the other hosts go on', async () => {
+  expect(await rounds(['a', 'a', 'a'], 'h0', true)).toEqual({ rounds: ['h0', 'h1 h2'], refused: [] });
 });

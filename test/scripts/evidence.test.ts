@@ -241,7 +241,7 @@ test('the page has a row for each result of a scenario, and none for other tests
   ]);
   expect(page.replaceAll(/ +/g, ' ').match(/^.*`.*$/gm)).toEqual([
     '| `real` | A | 0.20.1 | passed in 5 min, with release binaries |',
-    '| `broken` | A |  | failed in 5 min, with stubs |',
+    '| `broken` | A | | failed in 5 min, with stubs |',
     '| `unrun` | A | | no recorded result |',
   ]);
 });

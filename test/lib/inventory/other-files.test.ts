@@ -38,7 +38,7 @@ test.each(savedForms)('%s is read in templates, manifests, identities and recipi
   expect(renderTemplate(folder, 't', { a: 1 })).toBe('# Büro\n1\n');
   expect(readKustomizations(folder)).toMatchObject([{ fields: { namespace: 'a' } }]);
   expect(readNetworkManifest({ checksums: {} }, write('m.yaml', save('a: Büro\n')))).toBe('a: Büro\n');
-  expect(await findRecipients([], folder)).toEqual([recipient]);
+  expect(await findRecipients([], join(folder, '.age-recipients'))).toEqual([recipient]);
   expect(findIdentities(env).map((identity) => reveal(identity))).toEqual([key]);
 });
 

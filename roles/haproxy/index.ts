@@ -83,15 +83,16 @@ const role = defineRole({
       verify: configLoaded(unitName, haproxyConfig),
     });
 
-    const preparation = [
+    const outcomes = await ensure(
       takeover('haproxy', { of: [configFile], allow: vars.takeOver }),
       // On a virtual IP, haproxy shares its port with the API server.
       listenersAreFree(vars.address === undefined ? [listener, liveness] : [liveness]),
       pkg('haproxy'),
-      selinuxRules(facts),
-    ];
-    const [, [, started]] = await ensure(preparation, withRollback(configFile, running));
-    if (started.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
+      ...selinuxRules(facts),
+      ...withRollback(configFile, running),
+    );
+    // The last outcome is that of withRollback itself.
+    if (outcomes.at(-2)?.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
 
     await ensure(oldWorkersWatched(unitName, adminPaths.socket));
     await restoreBackends(context, backends);

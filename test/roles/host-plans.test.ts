@@ -41,7 +41,6 @@ describe('chrony', () => {
       'timezone Asia/Shanghai',
       `file ${conf}`,
       `service ${unit}`,
-      `rollback ${unit}`,
       'gate the clock is synchronized',
     ]);
     expect(plannedContent(await plan(step, { family }), conf)).toMatchSnapshot();

@@ -72,8 +72,10 @@ export function expectWorkingCluster(version: string = kubernetes.default): void
 export async function withoutFailedRequest(title: string, step: () => unknown): Promise<void> {
   const servers = shape.controlPlane.map((name) => `https://${addressIn(shape, name)}:6443`);
   const slow = ['upgrade', 'renew'].includes(title) && { slowAt: servers };
-  const { failed, requests } = await withApiClient({ on: worker1, ...slow }, title, step);
+  const { failed, leaderChanged, requests } = await withApiClient({ on: worker1, ...slow }, title, step);
   expect(failed).toEqual([]);
+  // Only the upgrade has API servers before 1.34. It moves the leader up to four times, each within a few milliseconds.
+  expect(leaderChanged.length).toBeLessThanOrEqual(title === 'upgrade' ? 2 : 0);
   expect(requests).toBeGreaterThan(5);
   expectNoChanges('site');
 }

@@ -18,9 +18,14 @@ ca=/etc/kubernetes/pki/ca.crt cert=/var/lib/kubelet/pki/kubelet-client-current.p
 const script = ({ timeout = 5, slowAt, login }: Options): string => `
 ${login === undefined ? asKubelet : `endpoint=${login.server} path=/api/v1/namespaces/default ca=/run/${unit}.ca cert=/run/${unit}.client`}
 call() {
-  curl -s -o /dev/null -w '%{http_code} %{time_total} %{errormsg}' --cacert $ca --cert $cert "$@"
+  summary=$(curl -s -o "$body" -w '%{http_code} %{time_total} %{errormsg}' --cacert $ca --cert $cert "$@")
+  code=$?
+  case $code:$summary in 0:[45]*) summary=$summary$(sed -n 's/^ *"message": "\\(.*\\)".*/\\1/p' "$body" | head -n 1) ;; esac
+  printf %s "$summary"
+  return $code
 }
 slow() {
+  body=$(mktemp -p /run)
   while :; do
     call -f -m 5 "$1/readyz" >/dev/null || { sleep 1; continue; }
     id=$(cat /proc/sys/kernel/random/uuid)
@@ -34,6 +39,7 @@ slow() {
 for server in ${slowAt === undefined ? '' : ['$endpoint $endpoint $endpoint', ...slowAt].join(' ')}; do
   slow "$server" >>/run/${unit}.slow &
 done
+body=/run/${unit}.body
 while :; do
   result=$(call -m ${timeout} "$endpoint$path")
   # No request was sent: the kubelet's certificate is missing for a moment while rotate-ca replaces it.
@@ -54,8 +60,13 @@ interface Options {
 
 export interface ClientResult {
   readonly requests: number;
-  /** The time, status, duration and curl error of each request that did not return 200. */
+  /** The time, status, duration and error of each request that did not return 200, except those in `leaderChanged`. */
   readonly failed: readonly string[];
+  /**
+   * The requests that were reading from etcd at the moment that its leader changed. An API server before 1.34 does not
+   * repeat such a read, and no restart of all members can avoid a change of the leader.
+   */
+  readonly leaderChanged: readonly string[];
   /** The longest interval between two successful responses, or after the last one, in seconds. */
   readonly longestGap: number;
   /** The audit IDs of the slow requests that succeeded. */
@@ -69,9 +80,12 @@ function summarize(log: string, slowLog: string): ClientResult {
     .filter((line, i) => isSuccess(line) || i === 0 || i === lines.length - 1)
     .map((line) => Number.parseFloat(line));
   const gaps = times.slice(1).map((time, i) => time - (times[i] ?? time));
+  const errors = [...lines, ...slow].filter((line) => !isSuccess(line));
+  const isLeaderChange = (line: string): boolean => /^\S+ 500 \S+ etcdserver: leader changed/.test(line);
   return {
     requests: lines.length + slow.length,
-    failed: [...lines, ...slow].filter((line) => !isSuccess(line)),
+    failed: errors.filter((line) => !isLeaderChange(line)),
+    leaderChanged: errors.filter(isLeaderChange),
     longestGap: Number(Math.max(...gaps).toFixed(1)),
     slowIds: slow.filter(isSuccess).map((line) => line.slice(line.lastIndexOf(' ') + 1)),
   };

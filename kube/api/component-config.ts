@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseDocument } from 'yaml';
 import type { z } from 'zod';
 import { command, lines, type Resource, sh } from '../../lib/index.ts';
-import { getAtPath, isPlainMap } from '../../lib/internal.ts';
+import { getAtPath, isPlainMap, memoize } from '../../lib/internal.ts';
 import { type ApiServer, defineKubectl, patchConfigMap } from './kubectl.ts';
 
 /** Sets one key of a ConfigMap and keeps the others. Trailing newlines are ignored when comparing. */
@@ -22,26 +22,32 @@ export const configMapEntry = (
 
 type Fields = Readonly<Record<string, unknown>>;
 
+/** Most configurations need no change, and all nodes have similar ones. */
+const parseOnce = memoize((text: string): { readonly current: unknown } => ({ current: parseDocument(text).toJS() }));
+
 /**
  * Merges fields into a kubelet or kube-proxy configuration. Returns `text` unchanged if it already has equivalent
  * values: kubeadm writes `1m` as `1m0s`.
  * @see https://kubernetes.io/docs/reference/config-api/kubelet-config.v1beta1/
  */
 export function mergeConfigFields(text: string, fields: Fields): string {
-  const document = parseDocument(text);
-  const updates = findUpdates(document.toJS(), fields, []);
+  const updates = findUpdates(parseOnce(text).current, fields, []);
   if (updates.length === 0) return text;
+
+  const document = parseDocument(text);
   for (const [path, value] of updates) document.setIn(path, value);
   return document.toString({ lineWidth: 0 });
 }
 
 /** Deletes the fields that have these values from a configuration. Returns `text` unchanged if it has none of them. */
 export function removeConfigFields(text: string, fields: Fields): string {
-  const document = parseDocument(text);
-  const current: unknown = document.toJS();
+  const { current } = parseOnce(text);
   const paths = listLeaves(fields).filter(([path, value]) => isSameValue(getAtPath(current, path), value));
+  if (paths.length === 0) return text;
+
+  const document = parseDocument(text);
   for (const [path] of paths) document.deleteIn(path);
-  return paths.length === 0 ? text : document.toString({ lineWidth: 0 });
+  return document.toString({ lineWidth: 0 });
 }
 
 /** kubeadm omits these fields of the kubelet when it stores them with these values, which are their defaults. */
@@ -57,7 +63,7 @@ const omittedDefaults: Fields = {
 
 export const isOmittedDefault = (name: string, value: unknown): boolean => omittedDefaults[name] === value;
 
-const parseStoredConfig = (text: string): unknown => parseDocument(removeConfigFields(text, omittedDefaults)).toJS();
+const parseStoredConfig = (text: string): unknown => parseOnce(removeConfigFields(text, omittedDefaults)).current;
 
 /** Compares two versions of the kubelet configuration in the cluster. */
 export const isSameStoredConfig = (a: string, b: string): boolean =>

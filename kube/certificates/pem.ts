@@ -1,15 +1,19 @@
 // Reads PEM text: `findCertificates` accepts any layout, and `readPemBlocks` only what Go's encoding/pem accepts.
 
 import { X509Certificate } from 'node:crypto';
+import { memoize } from '../../lib/internal.ts';
 
 /** Lists each certificate from its BEGIN marker to its END marker, also if they are indented or share a line with other text. */
 export const findCertificates = (text: string): readonly string[] =>
   text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? [];
 
+/** Parsing is slow, and a run sees each certificate several times. @throws Error if the text has no valid certificate */
+export const parseCertificate = memoize((pem: string): X509Certificate => new X509Certificate(pem));
+
 /** Returns when the first certificate expires, or undefined if there is none or it is damaged. */
 export function readExpiry(text: string): Date | undefined {
   try {
-    return new Date(new X509Certificate(findCertificates(text)[0] ?? '').validTo);
+    return new Date(parseCertificate(findCertificates(text)[0] ?? '').validTo);
   } catch {
     return undefined;
   }

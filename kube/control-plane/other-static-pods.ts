@@ -4,7 +4,7 @@ import { posix } from 'node:path';
 import { z } from 'zod';
 import type { Probe, Script } from '../../lib/index.ts';
 import { sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { memoize, named } from '../../lib/internal.ts';
 import { manifestDocuments } from '../manifests/documents.ts';
 import { controlPlaneManifests, criSocket, manifestsDir } from '../paths.ts';
 
@@ -41,15 +41,18 @@ const podSchema = z.object({
   }),
 });
 
-/** Returns undefined for a file that is not valid YAML. */
-export function parseFirstDocument(text: string): unknown {
+/** Several roles read the same manifests and kubeconfigs. */
+const parseOnce = memoize((text: string): { readonly document?: unknown } => {
   try {
     const [document] = manifestDocuments(text);
-    return document;
+    return { document };
   } catch {
-    return undefined;
+    return {};
   }
-}
+});
+
+/** Returns undefined for a file that is not valid YAML. The result is shared, and must not be changed. */
+export const parseFirstDocument = (text: string): unknown => parseOnce(text).document;
 
 /** The kubelet reads every file that is not hidden, as YAML or JSON, and skips those that are no pod. */
 export function parseStaticPod(path: string, text: string): OtherStaticPod | undefined {

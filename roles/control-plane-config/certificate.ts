@@ -1,4 +1,3 @@
-import { X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileTextProbe } from '../../kube/api/record.ts';
@@ -11,6 +10,7 @@ import {
   splitCertificates,
 } from '../../kube/certificates/authorities.ts';
 import { reissueCertificates } from '../../kube/certificates/issue.ts';
+import { parseCertificate } from '../../kube/certificates/pem.ts';
 import { apiServerCertFile, pkiDir } from '../../kube/paths.ts';
 import type { Context } from '../../lib/index.ts';
 import { type Resource, sh } from '../../lib/index.ts';
@@ -20,7 +20,7 @@ import { listedNames } from './certificate-names.ts';
 /** Returns the names and addresses that the certificate does not cover, or all of them if there is no certificate. */
 export function missingNames(pem: string, names: readonly string[]): readonly string[] {
   if (!pem.includes('BEGIN CERTIFICATE')) return names;
-  const certificate = new X509Certificate(pem);
+  const certificate = parseCertificate(pem);
   const sans = (certificate.subjectAltName ?? '').split(', ').map((name) => name.toLowerCase());
   const covers = (name: string): boolean =>
     isIP(name) === 0

@@ -48,6 +48,7 @@ function runAndRecord(test: DeclaredTest): boolean {
   const [commit, startedAt] = [commitOfCode(), Date.now()];
   const { ok, report } = runVitest(test.path, []);
   const { passed, failed, skipped } = outcomeOf(report ?? { testResults: [] });
+
   const variable = otherHostsVariable();
   if (passed + failed === 0) console.log('not recorded: no case ran');
   else if (variable !== undefined) console.log(`not recorded: ${variable} is set`);
@@ -67,6 +68,7 @@ function runAndRecord(test: DeclaredTest): boolean {
     recordResult(entry);
     console.log(`recorded in ${resultsFile}; npm run generate updates docs/evidence.md`);
   }
+
   return ok && passed > 0;
 }
 

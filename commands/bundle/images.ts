@@ -166,6 +166,7 @@ async function withSkopeo(
   const { login, isInsecure = false } = registryOf?.(registry) ?? {};
   const folder = mkdtempSync(join(tmpdir(), 'konverge-login-'));
   const authFile = join(folder, 'auth.json');
+
   const run = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await runLocal(sh`${exports}
 ${defineQuietRetry({ hasFallback })}
@@ -174,11 +175,13 @@ retry skopeo ${args} ${login === undefined ? [] : ['--authfile', authFile]}`);
     return stdout;
   };
   const insecure = (flag: string): readonly string[] => (isInsecure ? [`${flag}=false`] : []);
+
   try {
     if (login !== undefined) {
       const auth = Buffer.from(`${login.user}:${reveal(login.password)}`).toString('base64');
       writeFileSync(authFile, JSON.stringify({ auths: { [registry]: { auth } } }), { mode: 0o600 });
     }
+
     await use({
       inspect: (from) => run('inspect', '--raw', ...insecure('--tls-verify'), `docker://${from}`),
       copy: (from, to) =>

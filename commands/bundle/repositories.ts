@@ -61,6 +61,7 @@ async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: rea
   const file = join(store.folder, path);
   const current = readKeys(readFileSync(file));
   if (!isRenewalDue(current, now)) return;
+
   const candidate = join(createScratchDir(store, 'key'), 'candidate');
   const status = `${path}: the key ${describeExpiry(current, now)}`;
   for (const url of new Set([...urls, ...fallbacks])) {
@@ -71,6 +72,7 @@ async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: rea
       if (!isFallback) store.warn(`${path}: ${withoutProgress(stderr).replaceAll('\n', '; ')}`);
       continue;
     }
+
     const offered = readKeys(readFileSync(candidate));
     const unknown = unknownFingerprints(current, offered);
     if (unknown.length > 0 && !isFallback) {
@@ -79,12 +81,14 @@ async function renewKey(store: Store, { path, urls }: BundleFile, fallbacks: rea
         fix: `check the offered fingerprint with the publisher. If it is correct, create the bundle in a new folder; otherwise correct the key's URL`,
       });
     }
+
     if (isExtension(current, offered, now)) {
       store.put(path, candidate, await hashFile(candidate));
       store.warn(`${status}; renewed from ${url}, it now ${describeExpiry(offered, now)}`);
       return;
     }
   }
+
   store.warn(`${status}, and no source has an extended copy`);
 }
 

@@ -53,8 +53,10 @@ async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecF
     if (event.type === 'host-failed') failed[isUnreachable(event.error, event.host) ? 'unreachable' : 'command'] = true;
     view.show({ ...event, at: elapsedMs() });
   };
+
   emit({ type: 'exec-start', hosts: hosts.map(({ name }) => name) });
   const interrupts = handleInterrupts(stopOnSignals, { sessions: () => sessions }, (text) => printToStderr(text));
+
   const { timeoutMs = maxTimeoutMs, command, forks } = flags;
   const limitConnects = pLimit(maxConcurrentConnects);
   const connect = (host: Host): Promise<Session> => limitConnects(() => openHostSession(host, options));
@@ -62,6 +64,7 @@ async function execOnAll({ hosts, options }: HostCredentials<Host>, flags: ExecF
   const limitForks = pLimit(forks);
   await Promise.all(hosts.map((host) => limitForks(() => execOnHost(host, context))));
   interrupts.dispose();
+
   const exitCode = interrupts.isRequested() ? 130 : failed.unreachable ? 4 : failed.command ? 2 : 0;
   emit({ type: 'exec-end', exitCode, ms: elapsedMs() });
   await view.close();

@@ -53,6 +53,7 @@ async function checkReleases<G extends string, V>(
   const pins = recordPins(withPlaceholders(createPins()));
   const optional = playbooks.flatMap((book) => book.optional ?? []);
   const inventory = await loadCliInventory<G, V>({ ...flags, pins, offline: true }, program, optional);
+
   const active = withoutLeavingHosts(inventory.hosts);
   const hosts = active.flatMap((host: HostView) => (hasClusterVars(host) && isClusterHost(host) ? [host] : []));
   if (hosts.length === 0) {
@@ -60,11 +61,13 @@ async function checkReleases<G extends string, V>(
       fix: "run it in a cluster's project, or name its inventory with -i",
     });
   }
+
   await runOffline(playbooks, inventory);
   const usesHelm = pins.requests().some(({ kind, name }) => kind === 'releases' && /^helm-\d/.test(name));
   const results = await withWorkDir((dir) =>
     checkVersions({ ...openNetwork(network?.(active) ?? {}, dir), hasFallback: true }, hosts, { usesHelm }),
   );
+
   print(formatReport(results, inventory.showVars, flags.inventory));
   refuseFailures(results);
   return results.some(({ newer }) => newer.length > 0) ? 5 : 0;

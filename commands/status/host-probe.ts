@@ -98,6 +98,7 @@ ${readMetricsUrl}
 [ -z "$metrics_url" ] || get "$metrics_url" /metrics /dev/null |
   grep -E '^(etcd_server_has_leader|etcd_mvcc_db_total_size_in_bytes|etcd_server_quota_backend_bytes) '
 wait`;
+
   return {
     script: concurrentProbe(named('host-status', script)),
     parse(out) {
@@ -113,6 +114,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
   const [reference = '', , stratum = '', , offset = ''] = getValue('tracking')?.split(',') ?? [];
   const leader = getValue('etcd_server_has_leader');
   const endpoint = getValue('endpoint');
+
   return {
     kubelet: getValue('kubelet') === 'active' ? 'active' : 'inactive',
     version: /v(\d[\d.]+)/.exec(getValue('version') ?? '')?.[1],

@@ -106,6 +106,7 @@ filter_log() ${filterLog}
       sh`print_disk kubelet /var/lib/kubelet; print_disk containerd "$root"; exit 0`,
     ),
   };
+
   const { script, parse } = sections('host-observation', scripts, (output) => ({
     faults: programs.flatMap((program) => parseFault(program, parseReport(output(program)))),
     disks: parseDisks(output('disks')),

@@ -69,6 +69,7 @@ function fromRepository(source: RepositoryChart): Download {
   const url = withoutCredentials(source.repository).replace(/\/+$/, '');
   const login = credentialsFor(source, source.repository);
   const isOci = url.startsWith('oci://');
+
   const auth = login && { auth: Buffer.from(`${login.user}:${login.password}`).toString('base64') };
   const account = login && { username: login.user, password: login.password };
   // One file serves as both settings, because a repository's index may point to a registry.
@@ -76,6 +77,7 @@ function fromRepository(source: RepositoryChart): Download {
     auths: auth === undefined ? {} : { [registryKey(url)]: auth },
     repositories: isOci ? [] : [{ name: 'source', url, ...account, ...(ca === undefined ? {} : { caFile: 'ca.pem' }) }],
   };
+
   const flags = [...(plainHttp ? ['--plain-http'] : []), ...(ca === undefined ? [] : ['--ca-file', 'ca.pem'])];
   const readIndex = sh`export HELM_REPOSITORY_CONFIG="$work/settings"
 read_index() { helm repo update >log 2>&1 && [ -s cache/repository/source-index.yaml ] || { cat log >&2; return 1; }; }

@@ -138,6 +138,7 @@ function clusterConfiguration(input: InitInput): KubeadmDocument {
     extraVolumes: omitIfEmpty([...settings[name].extraVolumes, ...listFileVolumes(name, settings.files)]),
   });
   const apiServer = { ...componentFields('apiServer'), certSANs: certificateNames(input) };
+
   return {
     apiVersion: apiVersion(settings),
     kind: 'ClusterConfiguration',

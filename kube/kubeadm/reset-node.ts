@@ -43,6 +43,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
   const { caFile, certFile, keyFile } = settings.etcd.external ?? {};
   const etcdClientFiles = [caFile, certFile, keyFile].filter((path) => path !== undefined);
   const role = rejoinsFrom ?? getHostRole(host, settings);
+
   await handle.ensure(
     ...renewalTimerAbsent(),
     role === 'control-plane' && backupTimerAbsent(),

@@ -45,6 +45,7 @@ export function parseIniInventory(
   const context: IniContext = { inventory, env, undefinedGroups: new Map(), pendingParents: new Map() };
   let section: Section | undefined;
   let isSkipping = false;
+
   for (const [i, raw] of text.split('\n').entries()) {
     const line = raw.trim();
     const origin: Origin = { file, line: i + 1, column: Math.max(1, raw.search(/\S/) + 1) };
@@ -58,8 +59,10 @@ export function parseIniInventory(
       );
       continue;
     }
+
     const cause = explainSyntaxError(structureOf(line, section));
     if (cause !== undefined) addProblem(inventory, origin, `the line ${cause.message}`, cause.fix);
+
     if (isHeader(line)) {
       section = cause === undefined ? parseHeader(line, origin, context) : undefined;
       // The lines of an invalid section would only add false problems.
@@ -69,6 +72,7 @@ export function parseIniInventory(
     else if (section?.kind === 'vars') parseVarLine(line, section.group, origin, context);
     else parseHostLine(line, section?.group ?? getOrAddGroup(inventory, 'ungrouped', origin), origin, context);
   }
+
   const defined = [...inventory.groups.keys()].filter((name) => !context.undefinedGroups.has(name));
   for (const [name, { origin, fix }] of context.undefinedGroups)
     addProblem(inventory, origin, `unknown group '${name}'`, didYouMean(name, defined) ?? fix);

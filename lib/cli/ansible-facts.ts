@@ -134,6 +134,7 @@ function createGatherer(inventory: LoadedInventory, session: FactsSession): Fact
     if (plays.size === 0) return gathered;
     if (hooks.gatherAnsibleFacts === undefined)
       throw badInput('this program cannot gather the facts that the vars need', { fix: "use main of 'konverge'" });
+
     const { hosts, options } = await collectCredentials(
       inventory.hosts,
       new Set(plays.keys()),
@@ -141,11 +142,13 @@ function createGatherer(inventory: LoadedInventory, session: FactsSession): Fact
       session.prompter(),
     );
     printToStderr(`Ansible gathers the facts that the vars need: ${abbreviateNames([...plays.keys()])}`);
+
     const limit = resolveLimit(session.limit, inventory);
     const pool = createHostPool(hosts, { check: true, connection: options });
     const vars = await readVarsArguments(flags.vars);
     const invocation = { inventory, diff: false, selection: { tags: [], skipTags: [] }, vars, pool, ask: undefined };
     const job = { plays, invocation, forks: flags.forks, isSelected: (host: string) => limit?.has(host) ?? true };
+
     try {
       for (const [host, result] of await hooks.gatherAnsibleFacts(job)) gathered.set(host, result);
     } finally {

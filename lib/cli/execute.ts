@@ -92,6 +92,7 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
   const offline = flags.validate || isListing(flags);
   // A listing downloads nothing, so it works before the first `lock`.
   const pins = isListing(flags) ? { pins: withPlaceholders(readCliPins(flags, program)) } : {};
+
   const validate = async (lookupHosts?: readonly string[]): Promise<ValidatedRun<G, V>> => {
     const inventory = await loadCliInventory<G, V>(
       { ...flags, offline, isIdentityOptional: offline, lookupHosts, conventions: hooks.conventions, ...pins },
@@ -104,12 +105,14 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
     const invocation = { book, flags, program, frontend, inventoryFile, hooks, ...selection };
     return { invocation, ...(await validateKnownVars(inventory, (loaded) => selectAndValidate(invocation, loaded))) };
   };
+
   // Ansible's lookups may have side effects, so a listing runs only those that it needs.
   if (flags.showVars !== undefined) return runSelection(definition, await validate([flags.showVars]));
   if (flags.list !== undefined) {
     const listed = await validate([]);
     return runSelection(definition, listed.selected instanceof KonvergeError ? await validate() : listed);
   }
+
   const inventory = inventoryModuleOf(flags, program);
   const modules = [...(isPackaged(program) ? [] : [program]), ...(flags.given === undefined ? [inventory] : [])];
   const project = { start: request.project ?? dirname(inventory), modules, strict: flags.strict };
@@ -185,18 +188,21 @@ async function runSelection<G extends string, V>(
     frontend.print(describeOffline(validated));
     return 0;
   }
+
   const facts = createFactsSession(flags, invocation.hooks, invocation.selection.limit);
   const { inventory, selected } = await validateWithFacts(
     validated,
     (loaded) => selectAndValidate(invocation, loaded),
     facts,
   );
+
   const { selection, runnable, prepared } = selected;
   const needsConsent = definition.consent !== undefined;
   const run = { ...toRun(invocation, inventory, selected), needsConsent, prompter: facts.prompter() };
   const targets = inventory.hosts.filter(({ name }) =>
     runnable.some((play) => play.hosts.some((host) => host.name === name)),
   );
+
   if (run.plan !== undefined || flags.out !== undefined) assertPlannable(prepared);
   if (run.plan !== undefined) assertPlanVarsMatch(run.plan, targets, inventory.givenVars);
   if (flags.out !== undefined) assertPlanWritable(flags.out);
@@ -204,9 +210,11 @@ async function runSelection<G extends string, V>(
     const confirmation = definition.consent(targets, flags.custom, createCluster(inventory).leaving.hosts);
     await requireConfirmation(confirmation, flags.custom['yes'], frontend.terminal());
   }
+
   const exitCode = await (book.stages !== undefined && allowsStages(book.stages, run)
     ? runInStages(book.stages, run, (stage, isFirst) => prepareStage(invocation, stage, isFirst, facts))
     : runPlaybook(run));
+
   const isFullRun = selection.tags.length === 0 && selection.skipTags.length === 0 && selection.limit === undefined;
   if (book.epilogue !== undefined && exitCode === 0 && isFullRun && !flags.check && !flags.json) {
     frontend.print(`\n${book.epilogue({ folder: inventory.folder, inventoryFlag: flags.inventory })}`);
@@ -223,9 +231,11 @@ async function selectAndValidate<G extends string, V>(
   const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
   const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
   currentRun().limit = hosts;
+
   const cluster = createCluster(inventory, book.optional);
   const built = buildPlays(book, hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
   const plays = inventory.facts === undefined && !getUndecrypted().isPresent ? built : built.map(deferConditions);
+
   const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
   validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
@@ -234,6 +244,7 @@ async function selectAndValidate<G extends string, V>(
       fix: 'run --list-tasks without --tags and --limit to see all roles',
     });
   }
+
   const runnable = dropEmptyPlays(startAtRole(selected, selection.startAt));
   const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
     validate: flags.list === undefined,
@@ -251,9 +262,11 @@ function toRun<G extends string, V>(
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.
   const fingerprint = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, roleDirs) };
+
   const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
   const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
   const plays = remaining?.plays ?? prepared;
+
   return {
     playbook: book.name,
     program,

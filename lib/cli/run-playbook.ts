@@ -68,6 +68,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   currentRun().playbook = prepared.playbook;
   const names = listTargets(prepared);
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
+
   const work = createWorkTracker(plays);
   const retry = createRetryAdvisor(prepared, work);
   const view = combineViews([...(await createFileViews(flags)), prepared.frontend.createView()]);
@@ -80,11 +81,13 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     view.show(event);
   }, listDriftNoteIds(prepared));
   const waits: WaitReporter = createWaitReporter(emit);
+
   const startedAt = performance.now();
   emit({ type: 'run-start', playbook: prepared.playbook, check: flags.check, hosts: names });
   const stopNotes = emitProjectNotes(emit);
   const records = openPlaybookRecords(prepared, emit);
   const { pool, interrupts } = openPool(prepared, credentials, emit, records);
+
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
   let undeclared: readonly Undeclared[] = [];
@@ -103,11 +106,13 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     stopNotes();
     waits.stop();
   }
+
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
   const exitCode = computeExitCode(recap, { undeclared, events }, flags, interrupts.isRequested());
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
+
   emit({
     type: 'run-end',
     recap,
@@ -117,6 +122,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     ms: performance.now() - startedAt,
   });
   await view.close();
+
   const hasPlayStarted = stop?.cause !== 'guard' && stop?.cause !== 'plan';
   // Resuming a refused run would only repeat the refusal.
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
@@ -267,6 +273,7 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
   const { signal } = currentRun().stop;
   const failedHosts = new Set<string>();
   const prompt = flags.step ? createStepPrompt({ input: process.stdin, output: process.stdout }) : undefined;
+
   return {
     ...(prompt && {
       async confirmRole(play, role) {

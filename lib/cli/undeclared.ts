@@ -38,6 +38,7 @@ export interface PlaybookRecords {
 export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecords | undefined {
   const { settings, limit, stop } = currentRun();
   if (settings.identity === undefined) return undefined;
+
   const probe = recordsProbe('playbooks');
   const outputs = new Map<string, Buffer>();
   const tracker = createDeclarationTracker({
@@ -51,6 +52,7 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
       await writeRecord(writer, 'playbooks', name, entries, owner);
     },
   });
+
   return {
     firstProbe: { script: probe.script, onOutput: (host, output) => void outputs.set(host, output) },
     tracker,
@@ -59,6 +61,7 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
         .map(({ name }) => name)
         .filter((name) => outputs.has(name) && (limit?.has(name) ?? true));
       const rows = counts.recap(names, new Map()).slice(0, names.length);
+
       const work = pLimit(run.flags.forks).map(rows, async ({ host, failed, rescued, skipped, unreachable }) => {
         const connected = unreachable || stop.signal.aborted ? undefined : await pool.find(host);
         const isComplete = !hasStopped && runsWholePlaybook(run) && failed + rescued + skipped === 0;

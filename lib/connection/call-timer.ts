@@ -25,12 +25,14 @@ export function createCallTimer(
   let timer: NodeJS.Timeout | undefined;
   let deadline = 0;
   let isStopped = false;
+
   const toError = (timeoutMs: number): KonvergeError =>
     timedOut(`${host}: command timed out after ${timeoutMs / 1000} s`, {
       place: { host },
       fix: 'check what the command is waiting for; for a slow host, raise `timeoutMultiplier` in hosts.ts',
       ...(lines.length > 0 && { said: lines.join('\n') }),
     });
+
   return {
     start(baseTimeoutMs) {
       if (isStopped) return;

@@ -52,6 +52,7 @@ export function parseLockResult(host: string, rootFile: string, output: string):
   const [fileLine = '', file = rootFile] = /^file (.*)\n/.exec(output) ?? [];
   const [status, ...rest] = output.slice(fileLine.length).split('\n');
   if (status === 'taken') return undefined;
+
   const place = { host };
   const owner = parseLockOwner(output);
   const detail = owner?.holder ?? rest.join('\n').trim();
@@ -65,12 +66,14 @@ export function parseLockResult(host: string, rootFile: string, output: string):
       fix: `wait for that run to finish, or stop it; to find the process on the host, run fuser ${file}${ifEnded}`,
     });
   }
+
   if (status === 'missing') {
     return refused(`${host}: flock is not installed, so the host cannot be locked against concurrent runs`, {
       place,
       fix: 'install util-linux on the host; a host must run Linux, so on macOS use a container or VM instead of `local: true`',
     });
   }
+
   return refused(`${host}: cannot write the lock file ${file}`, {
     place,
     said: detail,

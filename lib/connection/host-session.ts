@@ -77,6 +77,7 @@ export class HostSession implements Session {
 
   #run(scripts: readonly Script[], options: RunOptions): Promise<readonly CommandResult[]> {
     if (scripts.length === 0) return Promise.resolve([]);
+
     const { stdin, prelude, repeatable = false, timeoutMs = defaultTimeoutMs } = options;
     const texts = scripts.map(({ text }, i) => (i === 0 && prelude !== undefined ? `${prelude.text}\n${text}` : text));
     return this.#enqueue(timeoutMs, async (signal, timer) => {
@@ -95,11 +96,13 @@ export class HostSession implements Session {
         // The probes that follow a command are not part of its limit.
         onFirstExit: repeatable ? undefined : () => timer.start(defaultTimeoutMs),
       });
+
       const running =
         options.recovers === true && this.#reconnector.hasLock
           ? this.#runWithRecovery(firstJob, timeoutMs, signal, timer)
           : this.#runWithRetry(firstJob, repeatable, signal, timer);
       const results = [...(await running)];
+
       // A job ends early if a script leaves a process that holds the output of the following ones.
       const remainingJob = (): Job => ({ scripts: texts.slice(results.length), isolation: 'buffered' });
       while (results.length < texts.length)

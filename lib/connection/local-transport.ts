@@ -84,12 +84,14 @@ function createLocalChannel(subprocess: LocalProcess, kill: () => void): LocalCh
   subprocess.stderr.on('data', (chunk: Buffer) => stderr(chunk));
   // Ignore EPIPE from a process that exits before reading all input.
   subprocess.stdin.on('error', () => undefined);
+
   const closed = new Promise<ExitStatus>((resolve) => {
     subprocess.child?.on('close', (code, signal) => resolve({ code, signal }));
     subprocess.child?.on('exit', (code, signal) => {
       setTimeout(() => resolve({ code, signal }), outputGraceMs).unref();
     });
   });
+
   let wasReferenced = true;
   const channel: LocalChannel = {
     closed,

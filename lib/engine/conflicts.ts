@@ -69,16 +69,19 @@ export function createConflictTracker(
   const { resolve, recordLinks } = createClaimResolver(isWithoutRoot);
   const noteIgnoredFiles = createIgnoredFileNotes(note, family);
   const noted = new WeakSet<AnyResource>();
+
   failures.subscribe(() => {
     suspects.length = 0;
     for (const entry of recorded.splice(0)) entry.isRevocable = true;
   });
+
   const findSuspects = (later: AnyResource): readonly Suspect[] =>
     [...changes.map((entry, i) => ({ entry, position: i + 1 })), ...unchanged].flatMap(({ entry, position }) => {
       const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later, resolve);
       if (relation === 'unrelated' || isSequence(entry.resource, changes.slice(position), later)) return [];
       return [{ earlier: entry, later, isNoted: relation === 'contradictory' }];
     });
+
   return {
     predict(resource) {
       const cause = changes.findLast((earlier) => mayUndo(earlier, resource, role, resolve));
@@ -91,10 +94,12 @@ export function createConflictTracker(
       recordLinks(resource);
       const current = { resource, role };
       recorded.push(current);
+
       if (!isChanged) {
         unchanged.push({ entry: current, position: changes.length });
         return;
       }
+
       for (const suspect of findSuspects(resource)) {
         if (suspect.isNoted) {
           note(`${describe(suspect, role, everyRun)}; ${fix}`, 'conflict');
@@ -102,6 +107,7 @@ export function createConflictTracker(
         }
         if (!suspect.isNoted || isFileConflict(suspect)) suspects.push(suspect);
       }
+
       changes.push(current);
     },
     async verify(call, findDiffering) {

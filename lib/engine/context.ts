@@ -80,6 +80,7 @@ export function buildContext(
 ): RoleContext {
   const { check, inventory, failedHosts, tracker } = run;
   const { host } = operations;
+
   const context: RoleContext = {
     ...operations,
     check,
@@ -93,15 +94,18 @@ export function buildContext(
       if (depth === maxRoleDepth)
         throw badInput(`role ${step.role} uses itself without end`, { fix: 'remove the cycle of `use` calls' });
       if (!step.isFor(host)) return;
+
       const nested = buildContext(run, step, operations, depth + 1);
       const prepared = step.prepare(host, inventory);
       if ('action' in prepared)
         throw badInput(`${step.role} runs for all hosts together, so a role cannot use it`, {
           fix: 'list it in the play, or run a module with ensure(ansibleTask(MODULE, ARGS))',
         });
+
       await prepared.run(nested);
     },
   };
+
   return tracker?.observe(context) ?? context;
 }
 
@@ -159,11 +163,13 @@ export function createLiveContext(
 ): Pick<RoleExecution, 'calls' | 'failures' | 'turns'> & { readonly context: Context } {
   const { role, dir, watches } = step;
   const host = connected.host.name;
+
   const calls = createCallTracker();
   const failures = createFailureLog();
   const checkHandlers = createHandlerCheck();
   const turns = run.turns?.startRole();
   const tracker = run.declarations?.startRole(connected, role, failures);
+
   const toHandle = (target: ConnectedHost): HostHandle =>
     createHandle(run, target, { role, dir, host, probes, calls, failures, checkHandlers, turns, watches, tracker });
   const context = buildContext({ ...run, tracker }, step, {
@@ -182,6 +188,7 @@ export function createLiveContext(
         summary ? { type: 'summary', host, role, text } : { type: 'note', host, role, ...omitUndefined({ id }), text },
       ),
   });
+
   return { context, calls, failures, turns };
 }
 
@@ -193,8 +200,10 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
   const hasPlan = run.assertPlanned !== undefined;
   const call = { run, context: ensureContext, host: target.host, role, dir, hasPlan, earlierChanges };
   const assertNoConflicts = createConflictCheck(failures);
+
   const locate = (error: unknown, caller?: Caller): KonvergeError =>
     asKonvergeError(explainDenial(error, target.unprivileged)).at({ host, role, ...omitUndefined({ at: caller?.() }) });
+
   return {
     host: target.host,
     facts: target.facts,
@@ -235,6 +244,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
   const note = (text: string, id?: string): void =>
     run.emit({ type: 'note', host, role, ...omitUndefined({ id }), text });
   const on = target.host.name === host ? {} : { on: target.host.name };
+
   return {
     session: target.session,
     check: run.check,

@@ -66,6 +66,7 @@ async function diffAndReport(
   const { context } = call;
   const { resource } = item;
   const startedAt = performance.now();
+
   // An earlier apply may have changed the state.
   throwIfRefused(context, item);
   try {
@@ -74,9 +75,11 @@ async function diffAndReport(
       const isNotifying = changes.length > 0 && notifies(call, item);
       // A detail that concerns no handler, such as the mark of a package, concerns no role or other resource either.
       const isSignificant = isNotifying || changes.some(({ isDetail }) => isDetail !== true);
+
       const outcome = await converge(changes);
       if (changes.length === 0 || !context.check) reportNotes(context, item);
       if (effectOf(resource) === 'change') recordForLaterResources(context, resource, isNotifying, isSignificant);
+
       const status = resourceStatus(context, resource, changes);
       const ms = performance.now() - startedAt;
       if (item.unforeseen === undefined) context.report(resource, status, changes, ms);

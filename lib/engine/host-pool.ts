@@ -83,6 +83,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   const stops: (() => Promise<void>)[] = [];
   const stopSignal = currentRun().stop.signal;
   const limit = pLimit(maxConcurrentConnects);
+
   const openSession = async (host: Host, signal?: AbortSignal): Promise<Session> => {
     const session = await withSlot(limit, (answered) =>
       openHostSession(host, { ...options.connection, onHostKey: answered, signal }),
@@ -91,6 +92,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     return session;
   };
   const logins = createLogins(openSession);
+
   const open = async (host: Host): Promise<ConnectedHost> => {
     const startedAt = performance.now();
     const session = await openSession(host, stopSignal);
@@ -100,6 +102,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     options.onConnected?.(host.name, performance.now() - startedAt);
     return connected;
   };
+
   const pool: SharedHostPool = {
     open: (name) => getOrAdd(pending, name, () => withHost(hostsByName, name, open)),
     openLogin: (name, login) => withHost(hostsByName, name, (host) => logins.open(host, login)),

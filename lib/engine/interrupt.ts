@@ -44,6 +44,7 @@ export function handleInterrupts(
   const { stop } = currentRun();
   const abandon = new AbortController();
   let isRequested = false;
+
   const control: StopControl = {
     isRequested: () => isRequested,
     request(text) {
@@ -62,5 +63,6 @@ export function handleInterrupts(
         );
     },
   };
+
   return { ...control, abandoned: abandon.signal, dispose: source(control) };
 }

@@ -52,6 +52,7 @@ export async function validateOffline(
   let watches: Watches = new Map();
   const owns: Record<string, string> = {};
   let use: ResourceUse = 'none';
+
   const families = ['debian', 'rhel'] as const;
   const errors = new Map<OsFamily, unknown>();
   for (const family of families) {
@@ -70,6 +71,7 @@ export async function validateOffline(
       use = 'ensured';
     }
   }
+
   for (const [family, error] of errors) throw errors.size === families.length ? error : familyError(error, family);
   return { isHostIndependent, isPartial, watches, owns, use };
 }
@@ -111,6 +113,7 @@ export async function runOffline(
   const failures = createFailureLog();
   let hasActed = false;
   let isPartial = false;
+
   // A `catch` of the role takes this for a failure, and may restore a file.
   const stop = (): Promise<never> => {
     hasActed = true;
@@ -118,6 +121,7 @@ export async function runOffline(
     failures.record();
     return Promise.reject(needsRealHost);
   };
+
   const run = { check: true, inventory, failedHosts: new Set<string>() };
   const operations = {
     host,
@@ -134,6 +138,7 @@ export async function runOffline(
     factsOfAll: stop,
     note: (text: string) => notes.push(text),
   };
+
   const scriptsBefore = countScripts();
   try {
     await withDeadline(prepared.run(trackAccess(buildContext(run, { dir }, operations), accessed)));
@@ -141,6 +146,7 @@ export async function runOffline(
   } catch (error) {
     if (error !== needsRealHost) throw error;
   }
+
   const usesHost = hostSpecificKeys.some((key) => accessed.has(key));
   // A Jinja template reads `os` although the role does not read `facts`.
   const usesFacts = ['facts', 'use', 'os'].some((key) => accessed.has(key));

@@ -18,14 +18,17 @@ export function createRecapCounter(): RecapCounter {
   const started = new Set<string>();
   const getRow = (host: string): Row =>
     getOrAdd(rows, host, () => ({ ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 }));
+
   return {
     show(event) {
       if (!('host' in event) || event.type === 'note') return;
+
       // A change made through `context.on` counts for the host on which it happened.
       const row = getRow(event.type === 'resource' ? (event.on ?? event.host) : event.host);
       if (event.type === 'resource' && event.status === 'ok') row.ok += 1;
       if (event.type === 'resource' && isChange(event)) row.changed += 1;
       if (event.type === 'rescued') row.rescued += 1;
+
       if (event.type === 'role-start') started.add(event.host);
       if (event.type === 'role-start') roleStartTimes.set(event.host, event.at);
       if (event.type === 'role-end') row.ms += event.ms;

@@ -28,12 +28,14 @@ export function createWorkTracker(plays: readonly CountedPlay[]): WorkTracker {
   /** The hosts of the current play on which it has started no role. */
   let waiting = new Set<string>();
   let play: string | undefined;
+
   const hosts: WorkTracker['hosts'] = () => {
     const isDone = (host: string): boolean =>
       (remainingRoles.get(host) ?? 0) <= 0 && !failed.has(host) && !interrupted.has(host);
     const all = [...remainingRoles.keys()];
     return { done: all.filter(isDone), incomplete: all.filter((host) => !isDone(host)) };
   };
+
   return {
     hosts,
     show(event) {
@@ -49,6 +51,7 @@ export function createWorkTracker(plays: readonly CountedPlay[]): WorkTracker {
     describe(stop) {
       const left = hosts().incomplete.filter((host) => !failed.has(host));
       if (left.length === 0) return undefined;
+
       const isReached = (host: string): boolean => started.has(host) && !waiting.has(host);
       return {
         ...stop,

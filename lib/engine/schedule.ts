@@ -151,6 +151,7 @@ async function runBatch(
     if (next.done === true) waiting.delete(host);
     else waiting.set(host, { ...next.value, hostRun });
   };
+
   await Promise.all(
     hosts.map(async (host) => {
       const steps = play.stepsOn(host);
@@ -158,10 +159,12 @@ async function runBatch(
       await advance(host, runHost(run, position, host));
     }),
   );
+
   for (;;) {
     const all = hosts.flatMap((host) => waiting.get(host) ?? []);
     const [first] = all.toSorted((a, b) => (a.step.index ?? 0) - (b.step.index ?? 0));
     if (first === undefined) return;
+
     const members = all.filter(({ step }) => step.index === first.step.index);
     const result = abortable(runAction(run, play, first, members, limit.concurrency), run.abandoned);
     await result.catch(() => undefined);
@@ -217,6 +220,7 @@ async function* runHost(run: ScheduledRun, position: RunningPlay, host: HostView
       const end = run.startActivity?.({ host: host.name, what: "the state of its roles' resources" });
       await during(end, () => prefetch(run, position, host));
     }
+
     for (const step of steps) {
       if ((yield* runStep(run, position, host, step)) === 'stopped') {
         position.stop = {
@@ -241,6 +245,7 @@ async function* runStep(run: ScheduledRun, position: RunningPlay, view: HostView
   const host = view.name;
   const play = position.play.title;
   const { role } = step;
+
   const answer = run.confirmRole && (await unlessAbandoned(run.confirmRole(play, role)));
   // Answering `quit` has already requested a stop.
   if (answer === 'quit') run.throwIfInterrupted();
@@ -249,14 +254,17 @@ async function* runStep(run: ScheduledRun, position: RunningPlay, view: HostView
     run.emit({ type: 'note', host, role, text: 'not run, because it was declined at the --step prompt' });
     return 'completed';
   }
+
   const connected = hasOwnPlays(step.prepared) ? undefined : await connect(run, host);
   // All hosts of a play reach this point at the same moment.
   await yieldToEventLoop();
+
   const startedAt = performance.now();
   const countTrips = (): number => connected?.session.trips ?? 0;
   const tripsBefore = countTrips();
   run.emit({ type: 'role-start', host, play, role });
   const end = run.startActivity?.({ host, role, what: 'the role' });
+
   try {
     if ((yield* runBatchStep(run, view, step)) === 'stopped') return 'stopped';
     if (connected !== undefined && !(await unlessAbandoned(tryRoleFromCache(run, connected, step))))
@@ -266,6 +274,7 @@ async function* runStep(run: ScheduledRun, position: RunningPlay, view: HostView
   } finally {
     end?.();
   }
+
   const ms = performance.now() - startedAt;
   run.emit({ type: 'role-end', host, play, role, ms, trips: countTrips() - tripsBefore });
   return 'completed';

@@ -23,12 +23,15 @@ export function findStopReason(
 ): Stop | undefined {
   const listFailed = (hosts: readonly HostView[]): readonly string[] =>
     hosts.map(({ name }) => name).filter((name) => failedHosts.has(name));
+
   const fatal = anyErrorsFatal ? listFailed(playHosts) : [];
   if (fatal.length > 0)
     return { cause: 'any-errors-fatal', reason: `${formatHostList(fatal)} failed, and the play has anyErrorsFatal` };
+
   const failed = listFailed(batch.hosts);
   const size = batch.hosts.length + batch.extraHosts;
   if (!exceedsFailureLimit(failed.length, size, maxFailPercent)) return undefined;
+
   const names = formatHostList(failed);
   if (batch.isSequential)
     return { cause: 'one-by-one', reason: `${names} failed, and it is one of the oneByOne hosts` };

@@ -47,10 +47,12 @@ const tickMs = 2000;
 /** Emits `waiting` for each host that has been busy for 30 seconds without a change or an earlier report. */
 export function createWaitReporter(emit: Emit): WaitReporter {
   const hosts = new Map<string, BusyHost>();
+
   const report = (): void => {
     const now = performance.now();
     const due = [...hosts.values()].filter(({ quietSince }) => now - quietSince >= quietMs);
     for (const host of due) host.quietSince = now;
+
     const current = due
       .flatMap(({ activities }) => activities.slice(-1))
       .map((activity) => ({ ...activity, line: activity.line ?? pendingByHost().get(activity.host) }));
@@ -61,6 +63,7 @@ export function createWaitReporter(emit: Emit): WaitReporter {
     }
   };
   const timer = setInterval(report, tickMs).unref();
+
   return {
     start(activity) {
       const running = { ...activity, startedAt: performance.now() };
@@ -76,6 +79,7 @@ export function createWaitReporter(emit: Emit): WaitReporter {
       const host = 'host' in event ? hosts.get(event.host) : undefined;
       const current = host?.activities.at(-1);
       if (host === undefined || current === undefined) return;
+
       if (event.type === 'output' && event.line.trim() !== '') current.line = event.line;
       if (event.type === 'resource' && event.status === 'changed') host.quietSince = performance.now();
     },

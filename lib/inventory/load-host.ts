@@ -126,6 +126,7 @@ function parseKnownVars<V>(
   const schema = schemaOfHost(schemas, groups);
   const unknown = listUnknownNames(tree);
   if (unknown.length === 0) return parseVars(tree, schema, ownLayers, host);
+
   const select = (isKept: (name: string) => boolean): MapTree => ({
     ...tree,
     entries: new Map([...tree.entries].filter(([name]) => isKept(name))),
@@ -137,6 +138,7 @@ function parseKnownVars<V>(
     const fix = 'pass groupVars a plain object schema, and transform its vars one by one';
     return { problems: unknown.map((name) => ({ origin: originAt(tree, [name]), path: [name], message, fix })) };
   }
+
   const known = select((name) => !unknown.includes(name));
   const parsed = parseVars(known, schemaOfHost(partial, groups), ownLayers, host);
   const own = select((name) => !schema.foreign.has(name));

@@ -98,24 +98,29 @@ async function load<G extends string, V>(
   const { pins = createPins(readLockFile(lockPathOf(file))), isIdentityOptional = false } = options;
   const formatPath = pathFormatter(cwd);
   const decryptor = createDecryptor(env);
+
   const completed = await inventory.source?.complete?.(inventory, decryptor, overrides, options.lookupHosts);
   const definition: InventoryDefinition<G, V> = Object.assign({}, inventory, completed);
   const locations = definition.source?.locations ?? findLocations(file, formatPath);
   const { groups, problems: groupProblems } = resolveGroups(definition, locations);
+
   const files = await withDecryption(decryptor, (decrypt) =>
     readVarsFolders(definition, dirname(file), { env, decrypt, formatPath, isIdentityOptional }),
   );
+
   const ownOverrides = overrides && selectOwnOverrides(definition, overrides);
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
   const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
   for (const { host } of loaded) attachProject(omitUnknownVars(host.vars), project);
+
   const hostCount = Object.keys(definition.hosts).length;
   // Cross-host checks would report false problems if a host were missing.
   const hosts = loaded.map(({ host }) => host);
   const checked =
     loaded.length === hostCount ? await crossCheck(definition, hosts, { lookup, offline }) : { hosts, problems: [] };
   const cross = locateProblems(checked.problems, loaded, locations);
+
   const problems = [
     checkDefinition(definition, locations),
     groupProblems,
@@ -129,6 +134,7 @@ async function load<G extends string, V>(
   const fileNotes = [...listFileNotes(definition, context), ...new Set(loaded.flatMap(({ notes }) => notes))];
   // A file that was not read may be the cause of the problems.
   if (problems.length > 0) throw inventoryError(problems, hostCount, fileNotes);
+
   const byName = new Map(loaded.map((entry) => [entry.host.name, entry]));
   const valueAt = (host: string, path: VarPath): unknown => getAtPath(byName.get(host)?.host.vars, path);
   const sourceNotes = definition.source?.notes({ folder: files.folder, valueAt }) ?? [];
@@ -189,9 +195,11 @@ function readVarsFolders(
       groupVars: { vars: new Map(), incomplete: new Set(), problems: [], notes: [] },
       hostVars: undefined,
     };
+
   const isShared = source?.folder !== undefined && join(source.folder, 'group_vars') === folder;
   const path = join(directory, 'host_vars');
   const hasHostVars = source?.folder !== directory && existsSync(path);
+
   return {
     folder,
     groupVars: readVarsFolder(
@@ -227,6 +235,7 @@ function listFileNotes(
     // In an Ansible repository, Jinja in `-e` is evaluated.
     ...(overrides === undefined || source?.repository !== undefined ? [] : [overrides]),
   ];
+
   const schema = schemaOfAnyHost(vars);
   const message = "is in no schema, so only Ansible steps and the inventory's expressions can read it";
   const roleNames = (source?.repository?.roleVars ?? []).flatMap((entry) => Object.keys(entry.schema.shape));
@@ -236,6 +245,7 @@ function listFileNotes(
       !roleNames.includes(name) &&
       source?.commandLine?.isConnectionVar(name) !== true,
   );
+
   return [
     ...undeclared.map(([name, { origin }]) => ({ origin, path: [name], message })),
     ...folders.flatMap(({ notes }) => notes),

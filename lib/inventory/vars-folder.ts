@@ -58,6 +58,7 @@ export function readVarsFolder(
   const notes: LocatedNote[] = [];
   const vars = new Map<string, MapTree>();
   const incomplete = new Set<string>();
+
   const folder = layout.isProject === true ? layout.path : join(layout.path, '..');
   for (const { owner, path } of findSources(layout, formatPath, skipped)) {
     const before = skipped.length;
@@ -67,6 +68,7 @@ export function readVarsFolder(
       const { tree, ...parsed } = isIdentityOptional
         ? parseWithoutIdentity(file, bytes, context, notes)
         : parseVarsFile(bytes, context);
+
       const previous = vars.get(owner);
       problems.push(...parsed.problems);
       if (tree === undefined) incomplete.add(owner);
@@ -74,6 +76,7 @@ export function readVarsFolder(
     }
     if (skipped.slice(before).some(({ isError }) => isError)) incomplete.add(owner);
   }
+
   for (const { path, message, fix, isError } of skipped)
     (isError ? problems : notes).push({ origin: { file: formatPath(path) }, path: [], message, fix });
   return { vars, incomplete, problems, notes };
@@ -90,6 +93,7 @@ function findSources(layout: FolderLayout, formatPath: PathFormatter, skipped: S
   const ownerByStem = new Map(owners.map((owner) => [kind === 'group' ? groupFileName(owner) : owner, owner]));
   const files = new Map<string, Source>();
   const directories: Source[] = [];
+
   const names = listNames(layout.path, skipped);
   for (const name of names) {
     const path = join(layout.path, name);

@@ -129,6 +129,7 @@ export function formatResultLine(run: RunResult, paint: Paint): string {
   const left = undeclared.length > 0 ? `, ${formatUndeclaredCount(undeclared)}` : '';
   const changes = `${formatCount(changed, 'change')}${check ? ' to be made' : ''} on ${changedHosts} of ${hosts}${left}`;
   const time = formatDuration(ms);
+
   if (exitCode === 130) return paint('red', `Interrupted after ${time}: ${changes}.`);
   if (failed.length > 0) {
     const notReached = stopped?.notReached.length ? `, ${stopped.notReached.length} not reached` : '';
@@ -139,6 +140,7 @@ export function formatResultLine(run: RunResult, paint: Paint): string {
   if (exitCode !== 0 && exitCode !== 5) {
     return paint('red', `The run failed (exit code ${exitCode}), ${changes}, in ${time}.`);
   }
+
   if (rescued > 0) return paint('yellow', `${changes}, ${formatCount(rescued, 'failure')} rescued, in ${time}.`);
   if (changed + undeclared.length > 0) return paint('yellow', `${changes}, in ${time}.`);
   if (run.notes.some(({ drift }) => drift))

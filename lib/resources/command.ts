@@ -83,6 +83,7 @@ function createRunner(
       fix: 'give okCodes as a list of exit codes from 0 to 255, retries as a whole number, and delay as 0 to 86400 seconds',
     });
   }
+
   return async (host, state, options) => {
     reportUnknownProgram(title, state, run);
     for (let retry = 1; ; retry++) {
@@ -92,6 +93,7 @@ function createRunner(
         if (!(error instanceof KonvergeError) || error.code !== 'CommandFailed') throw error;
         if (retry > retries) throw error.with({ said: withCheckOutput(error.details.said ?? '', state) });
       }
+
       // The host waits, so that an interrupt ends the delay like any command.
       await host.run(sh`echo ${`failed; retry ${retry} of ${retries} in ${delay} s`}; sleep ${delay}`, {
         ...options,
@@ -131,6 +133,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const exec = execution(`output ${id}`, options);
   const runCommand = createRunner(`output ${id}`, exec, options);
   const runsOnce = !isCalledByBuiltIn(output);
+
   const self: Resource<ConditionState, Out> = {
     ...kindWithTraits('output', { hasFreeId: true, returnsOutput: true }),
     id,
@@ -144,6 +147,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
         runsOnce,
         ...omitUndefined({ secret: options.secret }),
       });
+
       const text = stdout.toString('utf8');
       if (secret) registerSecret(text);
       return parseOrThrow(

@@ -123,6 +123,7 @@ for pid in $pulls; do
   wait "$pid" || { wait; exit $code; }
   code=$((code + 1))
 done`;
+
   const what = `pull ${names.length > 1 ? `${names.length} images` : names.join('')}`;
   await runWithExitCodes(host, script, exitCodeErrors(names), { what, timeout: 1800 * names.length });
 }

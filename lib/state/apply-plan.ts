@@ -47,16 +47,19 @@ export async function applyPlan(
     { ...run, check: true, emit, failedHosts, fail, history: new Map(), declarations: undefined, skip: () => {} },
     plays,
   );
+
   const comparable = plan.konverge === konvergeVersion ? events : events.flatMap((event) => asPlanned(plan, event));
   // A check that has stopped has not seen all changes, so the missing ones are not drift.
   const found = stop === undefined ? [...findDrift(plan, collectPlannedChanges(comparable))] : [];
   const drift = found.filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   const rejected = [...failedHosts, ...drift.map(([host]) => host)];
+
   const unlisted = collectPlannedChanges(events).filter((change) => findPlanned(plan, change) === undefined);
   // Without drift, those are only details, such as the copy of a file that the plan replaces.
   const guard = createPlanGuard({ ...plan, changes: [...plan.changes, ...unlisted] });
   if (rejected.length === 0) return runPlays({ ...run, ...guard, listPlanned: (host) => listPaths(plan, host) }, plays);
+
   skipPlays(run, plays);
   return {
     cause: 'plan',

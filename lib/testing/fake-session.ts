@@ -53,6 +53,7 @@ function createFakeSession(host: string, responder: Responder): Session {
     if (output === undefined) throw unreachableError(host);
     return toResult(output);
   };
+
   let trips = 0;
   return {
     host,

@@ -58,6 +58,7 @@ export function createRecorder(): Recorder {
   const appliedChanges: AppliedChange[] = [];
   const notes: string[] = [];
   const written = new Map<string, ExecutedScript[]>();
+
   return {
     result: {
       appliedChanges,
@@ -69,6 +70,7 @@ export function createRecorder(): Recorder {
       if (event.type === 'note') notes.push(event.text);
       if (event.type === 'rollback' && event.status !== 'planned') appliedChanges.push(toAppliedChange(event));
       if (event.type !== 'resource') return;
+
       const { host: by, on: host = by, kind, id, status, changes } = event;
       const ran = written.get(host) ?? [];
       written.delete(host);

@@ -66,6 +66,7 @@ async function prepareNode(context: Context, vars: KubeadmUpgradeVars): Promise<
 async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
   const { host, ensure, read, note } = context;
   const api = hostApiServer(host, vars);
+
   await ensure(waitForApiServer(host.name, api));
   const running = await read(clusterVersionsProbe(api));
   const isStacked = etcdTopology(vars) === 'stacked';
@@ -74,20 +75,24 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
       await prepareEtcdUpgrade(context, vars, running.configuration);
       await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
     }
+
     await takeOutOfService(context, vars);
     const [upgraded] = await ensure(upgradedControlPlane(host.name, vars, api), waitForApiServer(host.name, api));
     for (const text of outUnlessLost(upgraded) ?? []) note(text);
     if (isStacked) await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
   }
+
   // Unconditional, because an earlier run may have been interrupted before this point.
   await ensure(servedChain);
   await returnToService(context, vars);
+
   const [addons] = await ensure(upgradedAddons(host.name, vars, api));
   for (const text of outUnlessLost(addons) ?? []) note(text);
   if (running.nodes.some(({ ready }) => !ready))
     await ensure(
       rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300, check: context.check }, api),
     );
+
   if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
     await ensure(dnsResources(vars.corednsResources, api));
   if (vars.corednsOnePerNode === true && !patchesCoredns(vars.version)) await ensure(dnsOnePerNode(true, api));

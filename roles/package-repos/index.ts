@@ -44,6 +44,7 @@ async function rockyMirror(
     note(`the package mirror is for Rocky Linux, so the repositories of this ${facts.os.id} host are left unchanged`);
     return [];
   }
+
   // Replace the files that rocky-repos installs: if two files define a repository, dnf uses only the first.
   const [base, extras] = ['/etc/yum.repos.d/rocky.repo', '/etc/yum.repos.d/rocky-extras.repo'] as const;
   const [keptInBase = nothingKept, keptInExtras = nothingKept] = await readKeptDnfRepos(
@@ -51,6 +52,7 @@ async function rockyMirror(
     [base, extras],
     frozen,
   );
+
   return [
     // EPEL requires CRB, so keep it enabled if it was.
     managedRepoFile(base, {
@@ -71,6 +73,7 @@ async function debianMirror(context: Context, vars: PackageReposVars): Promise<r
     note(`the package mirror is for Debian, so the repositories of this ${facts.os.id} host are left unchanged`);
     return [];
   }
+
   // By convention, mirrors serve the security archive under this name.
   const security = debianSecurity ?? `${debian}-security`;
   const [list, sources] = ['/etc/apt/sources.list', '/etc/apt/sources.list.d/debian.sources'] as const;
@@ -80,6 +83,7 @@ async function debianMirror(context: Context, vars: PackageReposVars): Promise<r
     [debian, security],
     frozen,
   );
+
   return [
     // Without the certificates, apt could not even fetch them from an https mirror.
     ...([debian, security].some((url) => url.startsWith('https:')) ? [pkg('ca-certificates')] : []),

@@ -144,6 +144,7 @@ function checkIssuer(entry: OidcSetting[number], earlier: OidcSetting, vars: Add
   const isTaken = discoveryUrl !== undefined && earlier.some((other) => other.discoveryUrl === discoveryUrl);
   const refuse = (key: string, isWrong: boolean, message: string, fix: string) =>
     at([key], isWrong && error(message, fix));
+
   return [
     ...refuse(
       'issuer',

@@ -41,6 +41,7 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
   const { context, host, vars, survey } = conversion;
   const name = readEtcdEnv(survey).get('name');
   if (name === undefined) return;
+
   const { ensure } = context;
   const etcdctl = localEtcdctl(host.address);
   const healthy = waitForEtcdMember(host, etcdctl, 'journalctl -u etcd');
@@ -49,6 +50,7 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
     'replace the programs, the unit and the member certificate',
     { path: 'member name', from: name, to: host.name },
   ];
+
   await ensure(keptAside('etcd', [kubespray.etcdEnv, '/etc/systemd/system/etcd.service', etcdBinary, etcdctlPath]));
   await previewed(conversion, 'etcd', changes, async () => {
     await ensure(healthy, transferLeadership(name, etcdctl));
@@ -65,6 +67,7 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
       await context.use(etcd(vars.etcd(host)));
       await ensure(healthy);
     });
+
     await ensure(
       command('previous settings of etcd', {
         what: `remove ${kubespray.etcdEnv}`,

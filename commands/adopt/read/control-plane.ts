@@ -125,6 +125,7 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
   if (flag === 'node-cidr-mask-size-ipv4' && !usesDualStack({ vars }))
     return required(['kubeadm', name, 'node-cidr-mask-size'], value);
   if (isRedundantFlag(name, flag, value, vars)) return [];
+
   const conflict = findFlagConflict(
     name,
     flag,
@@ -137,11 +138,13 @@ function readFlagValue(source: PodSource, flag: string, value: string): readonly
       component === 'etcd' || flag.startsWith('service-'),
       unsupported(`${program} would lose --${flag}=${value} (${conflict})`, "restore kubeadm's value first"),
     );
+
   const path = findFlagFile(pod, flag) ?? '';
   const content = files.get(path);
   if (flag === encryptionFlag && convertEncryption(content) !== undefined) return required('security.encryption', true);
   if (publicFileFlags.includes(flag) && content !== undefined)
     return required(['componentFiles', component, `${flag}${posix.extname(path)}`], { flag, content });
+
   return [
     ...required(['kubeadm', name, flag], value),
     ...onlyIf(
@@ -177,12 +180,14 @@ function readVolumes({ component, pod, baseline, files }: PodSource): readonly F
     volume.name.startsWith('etcd-certs-') ||
     baseline.volumes.some((other) => other.mountPath === volume.mountPath && other.hostPath === volume.hostPath);
   const extra = pod.volumes.filter((volume) => !isBuiltIn(volume) && !isMoved(volume.hostPath));
+
   if (extra.length === 0) return [];
   if (component === 'etcd')
     return unsupported(
       `etcd would lose its volume ${extra[0]?.hostPath}`,
       'mount only the certificates and the data directory, each at its path on the host',
     );
+
   // A new control-plane node does not have the directories yet.
   const volumes = extra.map((volume) =>
     volume.pathType === 'Directory' ? { ...volume, pathType: 'DirectoryOrCreate' } : volume,
@@ -190,6 +195,7 @@ function readVolumes({ component, pod, baseline, files }: PodSource): readonly F
   // `readFlagValue` reports the files of flags.
   const flagFiles = [...pod.flags.keys()].map((flag) => findFlagFile(pod, flag));
   const mountedFiles = extra.filter(({ pathType, hostPath: path }) => pathType === 'File' && !flagFiles.includes(path));
+
   return [
     ...required(['kubeadm', `${component}ExtraVolumes`], volumes),
     ...mountedFiles.flatMap(({ hostPath: path }) =>

@@ -62,6 +62,7 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
   // Python would otherwise write its cache into the package.
   copyFileSync(join(import.meta.dirname, `${plugin}.py`), join(folder, `${plugin}.py`));
   writeFileSync(join(folder, 'extra.yml'), `---\n${extraVars}\n`, { mode: 0o600 });
+
   const args = [
     ...paths.map((path) => `--inventory=${path}`),
     `--playbook-dir=${repository.playbookFolder}`,
@@ -78,6 +79,7 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
   const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMinutes * 60_000);
   const channel = child.stdio[3];
   if (!(channel instanceof Duplex)) throw new Error('Ansible has no channel');
+
   let stderr = '';
   child.stderr?.setEncoding('utf8').on('data', (text: string) => {
     stderr += text;
@@ -89,11 +91,13 @@ function startAnsible({ paths, repository, extraVars }: ProcessOptions): Ansible
     child.on('error', (error) => resolve(describeStartError(error)));
     child.on('close', () => resolve(child.killed ? timedOut : describeFailure(stderr)));
   }).finally(() => clearTimeout(timer));
+
   return {
     async ask(request, schema) {
       channel.write(`${JSON.stringify(request)}\n`);
       const line = await Promise.race([lines.next().catch(() => undefined), ended.then(() => undefined)]);
       if (line === undefined || line.done === true) return { failure: await ended };
+
       const reply = z
         .union([z.strictObject({ error: z.string() }), z.object({ result: schema })])
         .parse(JSON.parse(line.value));

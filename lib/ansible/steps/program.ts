@@ -100,6 +100,7 @@ export async function runProgram(workspace: Workspace, options: ProgramOptions):
   const { folder } = workspace;
   const { playbook, cwd, args, signal, onEvent } = options;
   workspace.write('hooks.json', JSON.stringify({ without: [], ...options.hooks }));
+
   // Descriptor 3 ends with this process, so that even SIGKILL stops Ansible and removes the files. Python can
   // miss a SIGTERM that arrives right before a blocking call.
   const script = sh`d=${folder}
@@ -116,11 +117,13 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
     detached: true,
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
   });
+
   let stderr = '';
   child.stdin.end();
   child.stderr.setEncoding('utf8').on('data', (text: string) => {
     stderr += text;
   });
+
   const readEvents = async (): Promise<void> => {
     for await (const line of createInterface(child.stdout)) {
       const event = parseEvent(line);
@@ -131,12 +134,14 @@ exec ${findAnsiblePlaybook()} ${args} -- ${playbook} 3<&-`;
       } else if (event !== undefined) onEvent(event);
     }
   };
+
   try {
     const output = Promise.all([once(child.stderr, 'end'), readEvents()]);
     const exit = once(child, 'exit', { signal });
     await Promise.race([exit, output.then(() => exit)]);
     // A process that a local task has left may hold the output open.
     await Promise.race([output, resolveWithin(output, outputGraceMs).then(yieldToEventLoop)]);
+
     const retry = readInputFile(join(folder, `${parse(playbook).name}.retry`));
     const listed = Buffer.isBuffer(retry) ? retry.toString().split('\n').filter(Boolean) : undefined;
     return { failedHosts: listed ?? (child.exitCode === 0 ? [] : undefined), stderr };

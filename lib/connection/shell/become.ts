@@ -56,6 +56,7 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
       reject(becomeError(config, reason, Buffer.from(stdout, 'latin1').toString(), stderr.replaceAll(prompt, '')));
     };
     const timer = setTimeout(() => fail('timeout'), config.limits.becomeTimeoutMs);
+
     const answerPrompt = (): void => {
       const { method, password } = config.become;
       const prompts =
@@ -66,6 +67,7 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
       passwordsSent = 1;
       void channel.write(Buffer.from(`${reveal(password)}\n`));
     };
+
     const onStdout = (chunk: Buffer): void => {
       stdout = (stdout + chunk.toString('latin1')).slice(-4096);
       const id = parseReadyLine(stdout, marker)?.id;
@@ -79,6 +81,7 @@ function waitUntilReady(channel: Channel, marker: string, prompt: string, config
       stderr = (stderr + chunk.toString('utf8')).slice(-8192);
       answerPrompt();
     };
+
     channel.listen(onStdout, onStderr);
     void channel.closed.then(({ code, signal, refusal }) => {
       if (code !== null || signal !== null) return fail('exited');

@@ -48,6 +48,7 @@ export function createShell(
     alive = false;
     abort?.(shellExitError(status));
   });
+
   const run = (job: Job): Promise<readonly CommandResult[]> =>
     new Promise((resolve, reject) => {
       if (!alive) return reject(connectionLost('the remote shell has exited'));
@@ -61,6 +62,7 @@ export function createShell(
       publishScripts({ to: id, scripts: job.scripts, stdin: job.stdin });
       sendJob(channel, job, { maxOutput, onDone }, reject);
     });
+
   return {
     id,
     get alive() {
@@ -83,6 +85,7 @@ function sendJob(
   const onGo = (): void => {
     if (stdin !== undefined && !Buffer.isBuffer(stdin)) void streamStdin(channel, stdin, marker, onError);
   };
+
   const count = scripts.length;
   const collector = createCollector({
     ...options,
@@ -95,6 +98,7 @@ function sendJob(
     onGo,
     onError,
   });
+
   channel.listen(collector.stdout, collector.stderr);
   void channel.write(Buffer.from(buildJobText(job, marker)));
 }

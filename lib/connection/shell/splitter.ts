@@ -12,6 +12,7 @@ const maxSuffixLength = 256;
 export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer) => void {
   const needle = Buffer.from(marker, 'latin1');
   let pending: Buffer = Buffer.alloc(0);
+
   return (chunk) => {
     let rest = pending.length === 0 ? chunk : Buffer.concat([pending, chunk]);
     for (;;) {
@@ -23,12 +24,14 @@ export function splitAtMarkers(marker: string, sink: SplitSink): (chunk: Buffer)
         rest = rest.subarray(at + needle.length);
         continue;
       }
+
       if (end < 0) {
         const keepFrom = at < 0 ? rest.length - findOverlap(rest, needle) : at;
         if (keepFrom > 0) sink.onBytes(rest.subarray(0, keepFrom));
         pending = rest.subarray(keepFrom);
         return;
       }
+
       if (at > 0) sink.onBytes(rest.subarray(0, at));
       sink.onMarker(rest.toString('latin1', at + needle.length, end));
       rest = rest.subarray(end + 1);

@@ -49,6 +49,7 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     loadNodeSsh(),
   ]);
   const auth = createAuthHandler(credentials.usable, host.user);
+
   let hostKey: { readonly key: Buffer; readonly text: string; readonly status: HostKeyStatus } | undefined;
   const hostVerifier = (key: Buffer): boolean => {
     context.onHostKey?.();
@@ -56,16 +57,19 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     hostKey = { key, status, text: `${keyType(key)} ${fingerprint(key)}` };
     return status.kind === 'known' || (status.kind === 'new' && host.hostKeys === 'accept-new');
   };
+
   const authHandler: AuthHandlerMiddleware = (accepted, partial) => auth.next(accepted, partial);
   const { intervalMs, count } = options.keepalive ?? defaultKeepalive;
   const ssh = new Connection();
   let sock: Duplex | undefined;
+
   try {
     const stream = await (bastion === undefined
       ? openTcp(context)
       : abortable(forwardPort(bastion, context), options.signal));
     sock = stream;
     readCooperatively(sock);
+
     const algorithms = selectAlgorithms(host.config, knownKeys);
     const timeouts = { keepaliveInterval: intervalMs, keepaliveCountMax: count, readyTimeout: timeoutMs };
     const settings = { username: host.user, algorithms, ...timeouts, ...omitUndefined({ agent: host.forwardedAgent }) };
@@ -74,10 +78,12 @@ async function logIn(context: LoginContext, bastion: SshClient | undefined): Pro
     if (client === null) throw new Error('node-ssh did not create a connection');
     const lost = watchConnection(client, sock);
     await abortable(waitForLogin(client, connecting, lost), options.signal);
+
     client.setNoDelay(true);
     const [file] = host.knownHosts;
     if (hostKey?.status.kind === 'new' && file !== undefined)
       await recordHostKey(file, host.keyName, hostKey.key, host.hashKnownHosts);
+
     const login = { user: host.user, keys: auth.acceptedKeys() };
     return { client, lost, login, exec: createExec(client, lost, host), close: () => disconnect(ssh, stream, lost) };
   } catch (error) {
@@ -195,6 +201,7 @@ export function createAuthHandler(usable: readonly Credential[], username: strin
     hasAgentSigned = isSigned;
     if (!isSigned) refusals.push(`the agent refused to sign with ${listFingerprints([current]).join()}`);
   };
+
   const next: AuthHandler['next'] = (accepted, partial) => {
     // After an agent's key, ssh2 repeats the previous answer. The server asks for a signature only if it accepts the key.
     const isStale = current?.type === 'agent';
@@ -205,16 +212,19 @@ export function createAuthHandler(usable: readonly Credential[], username: strin
       queue = usable.filter((credential) => !passed.includes(credential));
     }
     hasAgentSigned = false;
+
     for (current = queue.shift(); current !== undefined; current = queue.shift()) {
       if (methods?.includes(current.type === 'agent' ? 'publickey' : current.type) === false) continue;
       if (!tried.includes(current.label)) tried.push(current.label);
       return toMethod(current, username, onSigned);
     }
+
     if (hasTriedNone || methods !== undefined) return false;
     // Some servers need no credential. The others answer with their methods.
     hasTriedNone = true;
     return { type: 'none', username };
   };
+
   const acceptedKeys = (): readonly string[] => listFingerprints([...passed, current]);
   return { next, tried, refusals, serverMethods: () => methods, acceptedKeys };
 }
@@ -259,6 +269,7 @@ function createExec(client: Client, lost: Promise<Error>, { forwardedAgent }: Ss
 function wrapChannel(channel: ClientChannel): Channel {
   let listeners: Record<StreamName, (chunk: Buffer) => void> | undefined;
   channel.on('error', () => undefined);
+
   // ssh2 emits 'exit' with a null code after a signal, and does not emit it if the connection is lost.
   let status: ExitStatus = { code: null, signal: null };
   const closed = new Promise<ExitStatus>((resolve) => {
@@ -271,6 +282,7 @@ function wrapChannel(channel: ClientChannel): Channel {
       }, outputGraceMs).unref();
     });
   });
+
   return {
     closed,
     write: createStreamWriter(channel, closed),

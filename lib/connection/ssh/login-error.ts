@@ -53,6 +53,7 @@ function diagnoseLogin(error: unknown, attempt: LoginAttempt): Diagnostic {
   const { host, port } = attempt.host;
   const { level, code, message } = parseError(error);
   const endpoint = `${host} port ${port}`;
+
   if (isAuthenticationFailure(error)) return diagnoseAuthentication(attempt, isOutOfAttempts(error));
   if (isDroppedBeforeHandshake(error)) {
     return {
@@ -60,12 +61,14 @@ function diagnoseLogin(error: unknown, attempt: LoginAttempt): Diagnostic {
       fix: 'after failed logins, wait ten minutes (PerSourcePenalties); otherwise check the sshd log for MaxStartups, fail2ban or hosts.deny',
     };
   }
+
   if (level === 'client-timeout' || code === 'ETIMEDOUT') {
     return {
       message: `${endpoint} did not respond within ${attempt.timeoutMs / 1000} s`,
       fix: 'check that the host is up and that no firewall drops the packets; for a slow host, raise `timeoutMultiplier` in hosts.ts',
     };
   }
+
   // Since macOS 15, a program without this permission gets EHOSTUNREACH for the hosts of its own network.
   if (code === 'EHOSTUNREACH' && process.platform === 'darwin') {
     return {
@@ -73,6 +76,7 @@ function diagnoseLogin(error: unknown, attempt: LoginAttempt): Diagnostic {
       fix: 'allow your terminal in System Settings > Privacy & Security > Local Network; otherwise check the route and that the host is up',
     };
   }
+
   const socketError = getOwn(socketErrors, code);
   if (socketError !== undefined) return { message: socketError[0].replace('ENDPOINT', endpoint), fix: socketError[1] };
   return { message: `SSH login to ${endpoint} failed: ${message}`, fix: `test the login: ssh -v -p ${port} ${host}` };

@@ -59,16 +59,19 @@ async function applyWithRetry(
   const { resource, state } = item;
   const probed = resourcesOf(toReprobe);
   for (const later of itemsFrom(call, item)) later.isOutdated = true;
+
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const session = item.sent?.replay ?? context.session;
   const prelude = item.rollback?.guard(stamp) ?? stamp;
   const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), prelude);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   Object.assign(writer, runAccess(context, item));
+
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
     const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
+
     // The loss may have ended one of a script's programs, without an effect on its exit code.
     const lost = writer.lostCommand();
     const mayRepeat = !isRetry && lost?.code === 0 && !lost.runsOnce;
@@ -79,12 +82,14 @@ async function applyWithRetry(
     if (error.code !== 'ConnectionLost' || writer.lostCommand()?.isUnresolved === true || isRetry) {
       throw error.details.touched === undefined ? error.with({ touched: writer.hasWritten() }) : error;
     }
+
     setStates(toReprobe, await reprobe(context, probed));
     const outcome = concludeAfterLoss(call, item, writer.lostCommand(), error);
     if (outcome !== undefined) return { outcome, output: '' };
   } finally {
     for (const text of writer.notes()) context.note?.(text);
   }
+
   return applyWithRetry(call, item, toReprobe, true);
 }
 

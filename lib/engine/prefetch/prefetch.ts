@@ -119,6 +119,7 @@ function createPrefetchContext(
       return parseProbeResult(probe, await result, 'read');
     },
   });
+
   return buildContext({ ...run, check: true }, step, {
     ...toHandle(connected),
     async on(name) {

@@ -42,9 +42,11 @@ export function createProbeCache(): ProbeCache {
   let generation = 0;
   const writtenHosts = new Set<string>();
   const entriesByHost = new Map<string, Entries>();
+
   // Most scripts are the same on all hosts, so each text is stored once.
   const scriptsByText = new Map<string, Script>();
   const intern = (script: Script): Script => getOrAdd(scriptsByText, script.text, () => script);
+
   return {
     generation: () => generation,
     recordWrite(...hosts) {
@@ -60,6 +62,7 @@ export function createProbeCache(): ProbeCache {
     fetch(target, scripts, minGeneration) {
       const entries = getOrAdd(entriesByHost, target.host.name, () => new Map());
       const keys = scripts.map(intern);
+
       const isStale = (script: Script): boolean => (entries.get(script)?.trip.generation ?? -1) < minGeneration;
       startProbes(target, [...new Set(keys.filter(isStale))], entries, generation);
       return collectResults(keys, entries);

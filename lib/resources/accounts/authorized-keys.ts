@@ -100,9 +100,11 @@ const includesKey = (keys: readonly KeyId[], { fingerprint }: KeyId): boolean =>
 function keysResource(kind: string, user: string, given: string | undefined, rule: KeyRule): Resource<KeysState> {
   checkAccountName(kind, user);
   const path = given === undefined ? undefined : absolutePath(`${kind} ${user}: path`, given);
+
   const toSubject = ({ fingerprint }: KeyId): Subject => keySubject(user, fingerprint, path);
   const excludes = ({ type, name, details: { fingerprint = '' } = {} }: Subject): boolean =>
     type === 'key' && name === toSubject({ fingerprint }).name && rule.isRevoked(fingerprint);
+
   return {
     ...kindWithTraits(kind, {
       subjects: rule.add.map(toSubject),

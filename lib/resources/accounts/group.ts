@@ -27,6 +27,7 @@ export interface GroupOptions {
 export function group(name: string, { gid, system = false }: GroupOptions = {}): Resource<GroupInfo | undefined> {
   checkLocalName(`group ${name}`, name);
   checkId(`group ${name}`, 'gid', gid);
+
   const idFlags = gid === undefined ? [] : ['-g', gid];
   return {
     kind: 'group',

@@ -44,11 +44,13 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   const { password, passwordHash, keepPassword: _, ...visible } = options;
   const { uid, group, home, shell, comment, locked } = options;
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
+
   const groups = [group ?? name, ...(options.groups ?? [])].map(String);
   const memberships = (options.groups ?? []).map((key) => membershipSubject(name, key));
   const excludes = ({ type, details: { user: member } = {} }: Subject): boolean =>
     options.exactGroups === true && type === 'membership' && member === name;
   const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
+
   return {
     ...kindWithTraits('user', {
       subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships],

@@ -33,6 +33,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   if (target === '/' || (recursive && target.lastIndexOf('/') === 0)) {
     throw badInput(`absent ${path}: refusing to remove a top-level directory`, { fix: 'specify the paths inside it' });
   }
+
   // Built-in roles reload systemd themselves.
   const unitNote = parseUnitPath(target) && !isCalledByBuiltIn(absent) && describeLoadedUnit(target);
   const resource: Resource<PathState> = {
@@ -51,6 +52,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
       { path: target, type: 'absent', below: () => ({ type: 'absent' }) },
     ]),
   };
+
   return withBatchedWrite(resource, {
     path: target,
     redirects: true,

@@ -18,6 +18,7 @@ export function withAccessNotes<State extends object>(
     ...(owner === 'root' || listParents(path).length < 3 ? [] : [printRootParents(path, owner)]),
   ];
   if (scripts.length === 0) return probe;
+
   return withFindings(probe, lines(...scripts), (findings) => [
     ...describeGroupEntry(
       findings.find((finding) => !finding.startsWith('parent ')),

@@ -162,6 +162,7 @@ function buildWrite(
   const size = isByteStream(content) ? content.size : contentToBuffer(content).length;
   // The suffix is random so that local users cannot guess it. The prefix lets the next run clean up leftovers.
   const temp = `${tempPathPrefix(path)}.${randomBytes(6).toString('hex')}`;
+
   const script = sh`${defineSafePath()}
 ${defineTempFiles()}${defineKeepAttributes}
 umask 077

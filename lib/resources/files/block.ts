@@ -59,6 +59,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
       fix: 'use a single-line name, and remove the # BEGIN and # END lines from the content',
     });
   }
+
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
   const resource = editResource('block', path, name, {
     action: 'write block',
@@ -74,6 +75,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     create: options.create === true ? (mode ?? 0o644) : undefined,
     evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
   });
+
   const notes = (state: TextState): readonly Note[] => listNotes('block', path, state, name, custom);
   return extendBatchable(resource, {
     probe: { ...resource.probe, ...notesFrom(notes) },

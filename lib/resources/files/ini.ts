@@ -52,6 +52,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   if (separator.trim() !== '=') throw badInput(`ini ${path}: the separator is not =`, { fix: "use '=' or ' = '" });
   checkContinuation(path, options.continuation);
   validateOwnership({ mode });
+
   const lists = Object.entries(options.values).map(
     ([key, value]) => [key, value === null ? [] : [value].flat()] as const,
   );
@@ -64,6 +65,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     ...lists.map(([key, list]) => [formatKey(path, key), list.map((value) => formatValue(path, key, value))] as const),
     ...bareKeys.map((key) => [formatKey(path, key), [null]] as const),
   ]);
+
   const hasSecret = lists.some(([, list]) => list.some((value) => isSecret(value)));
   const sectionBytes = section === undefined ? undefined : toByteString(section);
   const name = `${section === undefined ? '' : `[${section}] `}${keys.join(', ')}`;
@@ -73,6 +75,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     separator,
     dialect: dialectOf(path, section, options.continuation),
   };
+
   const resource = editResource('ini', path, name, {
     action: 'write keys',
     edit: (before) => withIniValues(before, edit).text,
@@ -84,6 +87,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     replacesLines: true,
     evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
   });
+
   const notes = (state: TextState): readonly Note[] => [
     ...notesOf(resource.probe, state),
     ...withId(

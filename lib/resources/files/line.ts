@@ -72,6 +72,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     throw badInput(`line ${path}: \`replace\` is ${JSON.stringify(options.replace)}`, {
       fix: "write 'all', 'first' or 'last'",
     });
+
   const body = toByteString(desired);
   const resource = editResource('line', path, desired, {
     traits: { hasOneContent: true },
@@ -85,6 +86,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
     evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
   });
+
   const linesOf = (state: TextState): readonly TextLine[] => splitLines(withoutMark(textOf(state)));
   const notes = (state: TextState): readonly string[] => {
     // With `after`, the author has chosen what is above the line.
@@ -92,6 +94,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     const index = lines.findIndex((current) => current.body === body);
     return index === -1 ? [] : listContextNotes(path, lines, index, index).map((note) => `line ${path}: ${note}`);
   };
+
   return extendBatchable(resource, {
     probe: { ...resource.probe, notes },
     diff(state, ...rest) {

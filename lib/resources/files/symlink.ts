@@ -29,6 +29,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
     throw badInput(`symlink ${path}: ${JSON.stringify(target)} is not a valid target`, {
       fix: 'use a non-empty path on one line',
     });
+
   const resource: Resource<PathState> = {
     ...kindWithTraits('symlink', { paths: 'write', probesPath: true }),
     id: path,
@@ -47,6 +48,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
       { path: linkPath, type: 'symlink', content: target },
     ]),
   };
+
   withExistence(resource, ({ type }) => type !== 'absent');
   return withBatchedWrite(resource, {
     path: linkPath,

@@ -59,6 +59,7 @@ export function takeoverAtLevel(
   const contents = Object.fromEntries(
     options.of.flatMap(listFiles).flatMap(({ path, content }) => (content === undefined ? [] : [[path, content]])),
   );
+
   return {
     kind: 'takeover',
     id: name,

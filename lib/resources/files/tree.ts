@@ -248,22 +248,26 @@ function planTree(desired: DesiredTree, state: TreeState): TreePlan {
   const remove = [...extra];
   const adjust: string[] = [];
   const conflicts: string[] = [];
+
   for (const entry of [{ path: '.', type: 'directory' } as const, ...desired.entries]) {
     const node = state.nodes.get(entry.path);
     const differences = compareEntry(entry, node, desired);
     if (differences.length === 0) continue;
     changes.push(...differences);
+
     const isDirectory = entry.type === 'directory';
     if (isDirectory && node?.type === 'directory') {
       adjust.push(entry.path);
       continue;
     }
+
     if (entry.path !== '.') send.push(entry);
     if (node === undefined || isDirectory === (node.type === 'directory')) continue;
     const mayRemove = desired.prune && entry.path !== '.' && !kept.has(toByteString(entry.path));
     if (mayRemove) remove.push(toByteString(entry.path));
     else conflicts.push(entry.path);
   }
+
   if (state.hasLeftovers) changes.push({ path: 'remove the temporary files of an interrupted run' });
   return { changes, send, remove, adjust, conflicts };
 }

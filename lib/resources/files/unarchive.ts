@@ -71,9 +71,11 @@ export function unarchive(dir: string, options: UnarchiveOptions): Resource<Unar
   const { name, strip = 0, owner, group, externalLinks = false } = options;
   const id = name === undefined ? dir : `${dir}: ${name}`;
   checkOptions(`unarchive ${id}`, dest, options);
+
   const origin = originOf(`unarchive ${id}`, options);
   const key = evidenceOf([dest, name]).digest.slice(0, 32);
   const settings = evidenceOf([strip, owner, group]).digest.slice(0, 16);
+
   return {
     kind: 'unarchive',
     id,
@@ -88,6 +90,7 @@ ${makeDirs(sh`"\${receipt%/*}"`)} || exit 84
 ${obtainScript(origin, prepareDestination(dest, options))}
 ${unpackScript({ strip, externalLinks })}
 ${installScript(options, settings, receipt?.settings !== settings)}`;
+
       const errors = { ...stagingErrors(dest), ...unpackErrors(dest), ...fetchErrors(what), ...exitCodeErrors(dest) };
       const stdin = origin.kind === 'controller' ? origin.file : undefined;
       const timeout = fetchTimeout + transferTimeout(stdin?.size ?? 0);
@@ -144,6 +147,7 @@ ${locateReceipt(key)}
 sum=
 ${origin.kind === 'host' ? hashSource(origin.path) : sh``}
 enter_dir ${dest} || { [ $? != 67 ] || ${reportUntrusted}; receipt=; }`;
+
   const scripts = {
     source: sh`printf '%s\n' "$sum"`,
     receipt: sh`[ -f "$receipt" ] || exit 0
@@ -154,6 +158,7 @@ read -r head <"$receipt"; printf '%s\n' "$head"`,
   ${members} if [ ! -e "$member" ] && [ ! -h "$member" ]; then printf '%s\n' "$member"; break; fi; done
 } <"$receipt"`,
   };
+
   const { script, parse } = sections('unarchive', scripts, (output): UnarchiveState => {
     const [sha256, settings = ''] = output('receipt').trim().split(' ');
     return {
@@ -163,6 +168,7 @@ read -r head <"$receipt"; printf '%s\n' "$head"`,
       hasLeftovers: output('leftovers') !== '',
     };
   });
+
   return {
     script: lines(enter, script),
     parse(out) {

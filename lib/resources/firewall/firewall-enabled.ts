@@ -57,6 +57,7 @@ export function firewallEnabled(
 function enabledResource(desired: Desired): Resource<FirewallState> {
   const { id, incoming, firewall } = desired;
   const probe = firewallProbe();
+
   return {
     ...kindWithTraits('firewallEnabled', {}),
     id,
@@ -85,6 +86,7 @@ function enabledResource(desired: Desired): Resource<FirewallState> {
           fix: `if firewalld is to replace it, first add service('${conflict}', { enabled: false, running: false })`,
         });
       }
+
       await host.run(stepsScript(select(state, firewall), id, steps), { what: 'turn on the firewall' });
     },
     evidence: evidenceOf([id, incoming]),

@@ -111,6 +111,7 @@ export const ruleOf = (resource: AnyResource & WithRule): Rule | undefined => re
 function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> & WithRule {
   const id = formatId(rule);
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
+
   return {
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
@@ -133,6 +134,7 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
           fix: `admit it first, for example with firewallRule('${state.login?.port}/tcp', { from: '${state.login?.client}' })`,
         });
       }
+
       await host.run(stepsScript(select(state, firewall), id, plan.steps), { what: `change the firewall for ${id}` });
     },
     evidence: evidenceOf(rule),

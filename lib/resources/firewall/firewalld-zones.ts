@@ -139,16 +139,19 @@ function parseRichRule(text: string, zone: string, portsOf: PortsOf): readonly R
   const [, verb, limit] = / (accept|drop|reject)(?: type="[^"]*")?( limit .*)?$/.exec(rule) ?? [];
   const action = (['allow', 'deny', 'reject'] as const).find((name) => verbs[name] === verb);
   if (action === undefined || / icmp-type /.test(rule)) return [];
+
   const source = toNetwork(attribute(rule, 'source address') ?? '');
   const family = attribute(rule, 'family');
   const from = source ?? (family === undefined ? undefined : anywhere[family === 'ipv6' ? 'IPv6' : 'IPv4']);
   const hasOtherCondition =
     / (?:destination|source-port) /.test(rule) || (/ source /.test(rule) && source === undefined);
+
   const [, ports, protocol] = / port port="([^"]+)" protocol="(\w+)"/.exec(rule) ?? [];
   const port = ports === undefined ? undefined : parsePort(`${ports}/${protocol}`);
   const service = attribute(rule, 'service name');
   const wholeProtocol = { ...allTraffic, protocol: attribute(rule, 'protocol value') ?? 'any' };
   const matched = service === undefined ? [port ?? wholeProtocol] : portsOf(service);
+
   const isNarrowed = hasOtherCondition || limit !== undefined;
   const priority = Number(attribute(rule, 'priority') ?? 0);
   const label = `the rich rule \`${text}\` of zone ${zone}`;

@@ -125,20 +125,24 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
   const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] =>
     rules.flatMap(({ entries }) => entries).filter(({ from }) => isFiltered(from));
   const sources = rule.from === undefined ? sourcesOf(rule).filter(isFiltered) : [rule.from];
+
   const isOurs = (other: UfwRule): boolean =>
     other.isPlain &&
     other.protocol === rule.protocol &&
     other.ports === formatPortRange(rule, ':') &&
     sources.includes(other.from);
   const found = state.rules.filter(isOurs);
+
   const others = [...entriesOf(state.rules.filter((other) => !isOurs(other))), ...state.policy];
   const removesAccess = rule.action === undefined && found.some(({ action }) => toAction(action) === 'allow');
   const isComplete = sources.every((from) =>
     found.some((other) => other.from === from && other.action === rule.action),
   );
+
   const isAbove = (other: UfwRule, i: number): boolean =>
     state.rules.slice(i + 1).some((own) => isOurs(own) && familyOf(own.from) === familyOf(other.from));
   const above = state.rules.filter((other, i) => isAbove(other, i) && isFiltered(other.from));
+
   return {
     steps: listSteps(rule, found, isComplete, listMoves(rule, sources, above, found)),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
@@ -169,15 +173,18 @@ function listMoves(
   if (listExceptions(entriesOf(above), rule).length === 0) return [{ from: rule.from ?? 'any', place: ['prepend'] }];
   // The removal of a rule with another action shifts the positions.
   if (found.some(({ action }) => action !== rule.action)) return [];
+
   return sources.flatMap((from) => {
     const rules = above.filter((other) => familyOf(other.from) === familyOf(from));
     const index = rules.findIndex(({ entries }) =>
       entries.some((each) => each.action === 'allow' && covers(each, rule)),
     );
+
     const before = rules.slice(0, index + 1);
     const isReached = listDeciding(entriesOf(before), rule).some(
       ({ label }) => label === rules[index]?.entries[0]?.label,
     );
+
     const position = findPosition(before, rule);
     if (position === undefined || !isReached) return [];
     return listExceptions(entriesOf(rules.slice(index)), rule).length > 0
@@ -207,6 +214,7 @@ function listSteps(
   const commandsOf = (rules: readonly UfwRule[]): readonly string[] => [
     ...new Set(rules.map(({ command }) => command)),
   ];
+
   // `ufw allow` replaces a rule in place. That suits `limit`, whose removal would close the port for a moment.
   const unwanted = found.filter(
     (other) => other.action !== action && !(action === 'allow' && other.action === 'limit'),
@@ -216,6 +224,7 @@ function listSteps(
     script: remove(command),
   }));
   if (action === undefined) return removals;
+
   const kept = found.filter((other) => other.action === action);
   const [first] = kept;
   if (action !== 'allow' && first !== undefined && moves.length > 0) {
@@ -229,6 +238,7 @@ function listSteps(
       .reduce((earlier, next) => sh`${earlier} && ${next}`);
     return [...removals, { what: `move ufw rule ${action} before the rules that allow its traffic`, script }];
   }
+
   const add = sh`ufw ${action === 'allow' ? [] : ['prepend']} ${action} ${traffic()}`;
   return isComplete ? removals : [...removals, { what: `add ufw rule ${action}`, script: add }];
 }

@@ -40,11 +40,13 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
       fix: 'write onChange(name, { of: [resource], run: sh`command` })',
     });
   }
+
   const watched = listResources(of);
   const exec = execution(`onChange ${name}`, options);
   const recordPath = (key: string): string => `${recordDir}/${shortHash(name, key)}`;
   const handler = { ...kindWithTraits('onChange', { isHandler: true }), id: name };
   const sources = watched.flatMap((resource) => listStampKeys(resource, handler).map((key) => ({ resource, key })));
+
   const self: Resource<OnChangeState> = {
     ...handler,
     needsRoot: () => toActAs(typeof run === 'function' ? undefined : options.user),
@@ -69,6 +71,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
             sh`echo ${version(resource, state[i] ?? never)} >${statePath(recordPath(key))} || exit`,
         ),
       );
+
       if (typeof run === 'function') await run();
       // One script, so that the record is also written if the controller is killed during the command.
       const script = typeof run === 'function' ? record : lines(sh`(`, exec.command(run), sh`) || exit`, record);

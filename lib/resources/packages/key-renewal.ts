@@ -185,6 +185,7 @@ function selectOffer(installed: readonly PublicKey[], state: ExpiryState): Buffe
 
 export function planRenewal(name: string, layout: RepoLayout, file: Buffer | undefined, state?: ExpiryState): Renewal {
   if (file === undefined || state === undefined) return noRenewal;
+
   const { now } = state;
   const installed = readKeys(file);
   const offer = selectOffer(installed, state);
@@ -198,12 +199,14 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
     });
     return { ...noRenewal, refusal };
   }
+
   const extended = isExtension(installed, offered, now);
   const current = extended ? offered : installed;
   const replaced = keyChange(layout.key, file).length > 0;
   if (latestExpiry(current) <= now && state.enforced && !replaced) {
     return { ...noRenewal, refusal: expiredKeyError(name, layout, installed, state) };
   }
+
   const change = (path: string, from: readonly PublicKey[]): Change => ({
     path,
     from: describeExpiry(from, now),
@@ -213,6 +216,7 @@ export function planRenewal(name: string, layout: RepoLayout, file: Buffer | und
     const matching = current.filter(({ fingerprint }) => listFingerprints(keys).includes(fingerprint));
     return isRenewalDue(keys, now) && isExtension(keys, matching, now);
   });
+
   return {
     changes: extended ? [change('key', installed)] : [],
     ...(offered.length > 0 ? { checkedKey: toArmored(extended ? offer : file) } : {}),

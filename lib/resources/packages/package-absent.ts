@@ -35,6 +35,7 @@ export function pkgAbsent(
   const id = names.join(' ');
   if (dependents !== 'remove' && dependents !== 'refuse')
     throw badInput(`pkgAbsent ${id}: dependents has an unknown value`, { fix: "use 'remove' or 'refuse'" });
+
   return {
     kind: 'pkgAbsent',
     id,

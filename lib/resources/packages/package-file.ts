@@ -85,6 +85,7 @@ const copiesDir = '/var/lib/konverge/packages';
 function localPackage(local: LocalFile, options: PackageFileOptions): Resource<PackageFileState> {
   const path = `${copiesDir}/${local.sha256}${requireExtension(local.path)}`;
   const probe = packageFileProbe(path);
+
   return {
     ...kindWithTraits('pkgFile', { installsPackages: true }),
     id: baseName(local.path),
@@ -99,14 +100,17 @@ function localPackage(local: LocalFile, options: PackageFileOptions): Resource<P
         await host.upload(local.path, `${path}.part`);
         await host.run(sh`sync -d ${`${path}.part`} && mv -f ${`${path}.part`} ${path}`, { what: 'store the package' });
       }
+
       const state = await readProbe(host, probe);
       const refusal = state.file === undefined ? invalidFile(local.path, state) : findRefusal(path, state, options);
       if (refusal !== undefined) {
         await host.run(sh`rm -f ${path}`, { what: 'remove the package file' });
         throw refusal;
       }
+
       await host.run(removeOtherCopies(path), { what: 'remove earlier package files' });
       if (listChanges(path, state).length === 0) return;
+
       // Only the simulation protects other held packages from dnf, and it had no file so far.
       if (state.manager === 'dnf' && before.file === undefined)
         await explainFile(host, [], { check: false, earlier: [] }, path);

@@ -178,6 +178,7 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
   const [managerName, ...rows] = head.split('\n');
   const manager = parseManager(managerName);
   const isExcluded = parseDnfExcludes(text.slice(end + dnfConfMarker.length + 2));
+
   const table = rows.map((row) => row.split('\t'));
   const packages = table.flatMap(([name = '', version, status, last, ...virtual]) => {
     if (version === undefined || status === undefined || last === undefined) return [];
@@ -192,12 +193,14 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
     };
   });
   if (planName === undefined) return { manager, packages };
+
   const planRows = plans.map((plan) => plan.split('\n')).find(([name]) => name === planName) ?? [];
   const unpurged = table.flatMap(([name = '', , status]) => (status === 'config-files' ? [name] : []));
   const blocked = table.flatMap(([name = '', , status = '', want]) =>
     want === 'hold' && uninstalledStates.includes(status) ? [name] : [],
   );
   const automatic = rows.flatMap((row) => /^auto (\S+)$/.exec(row)?.[1] ?? []);
+
   return {
     manager,
     packages,

@@ -73,6 +73,7 @@ export interface PackageRepoState {
  */
 export function packageRepo(name: string, options: PackageRepoOptions): Resource<PackageRepoState> {
   checkOptions(name, options);
+
   const layouts = {
     apt: options.deb && aptLayout(name, options.deb),
     dnf: options.rpm && dnfLayout(name, options.rpm),
@@ -87,6 +88,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
   const renewal = ({ manager, key, expiry }: PackageRepoState): Renewal =>
     planRenewal(name, selectLayout(manager), key, expiry);
   const probe = withFindings(repoProbe(layouts.apt, layouts.dnf), printPrivate(Object.values(layouts)));
+
   return {
     ...kindWithTraits('packageRepo', { subjects: [packageRepoSubject(name)] }),
     id: name,
@@ -107,6 +109,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
           planned.checkedKey ?? (await findFallbackKey(host, name, layout)),
         );
       }
+
       if (!hasExpiringImport(state)) return;
       // The host may have just downloaded a new key, so read it back.
       const after = probe.parse((await host.run(probe.script, { what: 'read the rpm keys' })).stdout);

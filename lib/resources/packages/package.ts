@@ -58,11 +58,13 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
   const packageList = packageNames(names);
   const id = packageList.join(' ');
   checkOptions(id, desired);
+
   const listChanges = (state: PackageState): readonly Change[] => [
     ...packageList.flatMap((name) => versionChange(name, findCurrent(state, name, desired), desired)),
     ...(desired.latest === true ? upgradeChanges(state) : []),
     ...packageList.flatMap((name) => holdChange(name, state, desired)),
   ];
+
   return {
     ...kindWithTraits('pkg', { installsPackages: true }),
     id,
@@ -186,16 +188,19 @@ async function explainInstall(
   const toUpgrade = desired.latest === true ? listCurrentNames(names, desired, state) : [];
   const all = [...new Set([...toUpgrade, ...toInstall])];
   if (all.length === 0) return changes;
+
   const withDnf: Simulation = async (isFresh) => [
     ...(toUpgrade.length === 0 ? [] : await simulateDnf(host, upgradeCommand(toUpgrade, desired), all, isFresh)),
     ...(toInstall.length === 0
       ? []
       : await simulateDnf(host, await installCommand(host, toInstall, desired), all, isFresh)),
   ];
+
   // The probe has simulated the upgrade with new lists. If that failed, the same lists give the reason.
   const hasFailed = run?.check === true && changes.includes(refreshChange);
   const withApt: Simulation = async (isFresh) =>
     hasFailed || toInstall.length > 0 ? simulateAptInstall(host, all, desired)(isFresh || hasFailed) : [];
+
   const simulate = state.manager === 'apt' ? withApt : withDnf;
   return explainTransaction(changes, run, simulate, (packages) =>
     describeRemovals(packages).filter((removal) => !changes.some(({ path }) => path === removal.path)),

@@ -31,6 +31,7 @@ export function repositoryCheck(name: string, { deb, rpm }: Required<PackageRepo
   const layouts = { apt: aptLayout(name, deb), dnf: dnfLayout(name, rpm) };
   const forManager = (build: (layout: RepoLayout) => Script): Script =>
     sh`case $manager in apt) ${build(layouts.apt)} ;; dnf) ${build(layouts.dnf)} ;; *) exit 0 ;; esac`;
+
   const probe = sections(
     'repository',
     {
@@ -52,6 +53,7 @@ printf '%s\n%s\n' "$now" "$offers"
       return judge(name, layout, output('installed'), output('expiry'), output('signature'));
     },
   );
+
   return withQuery({ kind: 'fixed', output: '' }, { ...probe, assumed: {} });
 }
 

@@ -38,15 +38,18 @@ export async function explainTransaction(
       if (['CommandFailed', 'PackageMissing', 'Refused'].includes(error.code)) return error;
       throw error;
     });
+
   const cause = check ? earlier.findLast(mayAffectPackages) : undefined;
   const cached = await attempt(false);
   const result = cached instanceof Error && check && cause === undefined ? await attempt(true) : cached;
   if (!(result instanceof Error)) return [...changes, ...describe(result)];
+
   if (!check && result.code === 'Refused') throw result;
   // An earlier play may set up the repository's server.
   if (!check || isRepositoryUnreadable(result.details.said ?? '')) return changes;
   if (cause === undefined) throw result;
   if (result.code === 'PackageMissing') return changes;
+
   const dependsOn = `${cause.kind} ${cause.id}, without which ${result.message}`;
   return changes.map((change) => ({ ...change, dependsOn }));
 }

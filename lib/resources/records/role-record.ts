@@ -37,6 +37,7 @@ export function roleRecord(name: string): RoleRecord {
     parse: (out) => all.parse(out).get(name) ?? noRecord,
     assumed: noRecord,
   };
+
   const update = (
     action: string,
     edit: (entries: readonly RecordEntry[]) => readonly RecordEntry[],
@@ -54,6 +55,7 @@ export function roleRecord(name: string): RoleRecord {
       await writeRecord(host, 'roles', name, edit(entries));
     },
   });
+
   return {
     async read(context) {
       const { entries, note } = await context.read(probe);

@@ -58,12 +58,14 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
   const script = applyScript(update);
   const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const result = await host.run(script, { okCodes, what: `systemctl: ${unit}` });
+
   if (result.code === 0) {
     const warnings = update.plan.validation === undefined ? '' : stdoutUnlessLost(result).trim();
     if (warnings !== '')
       host.note?.(`the configuration of ${unit} is valid, but has warnings:\n${warnings}`, 'validate-warning');
     return;
   }
+
   if (result.code === oneshotExitCode) {
     throw commandFailed(`${unit} is a oneshot unit that ran successfully, but it does not stay active`, {
       fix: 'set RemainAfterExit=yes in the unit, or start it from `onChange` or `timer` instead of `running: true`',
@@ -77,6 +79,7 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
     });
   }
   if (result.code !== failureExitCode) throw validationError(update, result.code, result.stdout.toString());
+
   const [failure = '', ...output] = result.stdout.toString().split('\n');
   throw commandFailed(`${unit} ${failure}`, {
     command: `systemctl: ${unit}`,
@@ -121,6 +124,7 @@ function applyScript(update: ServiceUpdate): Script {
   const action = loadingAction(plan);
   const id = state.id || unit;
   const checkConfigDirs = user === undefined ? sh`:` : sh`! ${printForeignConfigDir} >&3 || exit ${foreignDirExitCode}`;
+
   return lines(
     ...(user === undefined ? [] : [selectUserManager(user)]),
     prelude(unit),

@@ -162,10 +162,12 @@ export function parseServiceState(
   const locate = (path: string): string =>
     path.startsWith(`${rootStateDir}/`) ? (field('state') ?? rootStateDir) + path.slice(rootStateDir.length) : path;
   const modifiedAt = (path: string): number | undefined => parseMicroseconds(value(`at ${locate(path)}`));
+
   const unstamped = parseUnstampedPeriod(value('unstamped'));
   const names = (key: string): readonly string[] => value(key).split(' ').filter(Boolean);
   const wantedBy = [...new Set([...names('WantedBy'), ...names('RequiredBy')])];
   const triggers = names('TriggeredBy').filter((name) => value(`active ${name}`) === 'yes');
+
   return {
     id: value('Id'),
     load: value('LoadState'),

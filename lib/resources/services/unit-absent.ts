@@ -42,6 +42,7 @@ export function unitAbsent(name: string, { dropIn }: UnitAbsentOptions = {}): Re
   checkUnitName(name, dropIn);
   const path = unitPath(name, dropIn);
   const unitFile = absent(path);
+
   return {
     // Restoring the file of a stopped unit would not undo the change.
     ...kindWithTraits('unitAbsent', {
@@ -97,6 +98,7 @@ for path in ${packageDirs.map((dir) => `${dir}/${name}`)}; do [ ! -e "$path" ] |
 find ${unitDir} /run/systemd/system -maxdepth 2 -type l -printf 'link %p\t%l\n' 2>/dev/null
 shown=$(systemctl show -p Id,LoadState,ActiveState,FragmentPath,DropInPaths -- ${toPattern(name)}) || ${isWithoutSystemd} || exit
 printf '%s\n' "$shown" | sed 's/^$/--/'`;
+
   const isOwnName = (other = ''): boolean => (isTemplate(name) ? other.replace(/@.*\./, '@.') : other) === name;
   return probeWithFile(unitFile, script, (file, rows) => {
     const units = rows
@@ -107,6 +109,7 @@ printf '%s\n' "$shown" | sed 's/^$/--/'`;
       const isLoaded = units.some((field) => field('DropInPaths')?.split(' ').includes(path));
       return { hasFile: file.type !== 'absent', isLoaded, active: [], links: [], otherFile: undefined };
     }
+
     // A mask belongs to `service`, and its removal could let the unit start.
     const isMask = file.type === 'symlink' && file.target === '/dev/null';
     const hasFile = file.type !== 'absent' && !isMask;
@@ -114,6 +117,7 @@ printf '%s\n' "$shown" | sed 's/^$/--/'`;
     const own = units
       .filter((field) => isOwnName(field('Id')))
       .filter((field) => ownFiles.includes(field('FragmentPath') ?? '') || field('LoadState') === 'not-found');
+
     const [otherFile] = findingsAfter('other', rows);
     const links = findingsAfter('link', rows).flatMap((row) => {
       const [link = '', target = ''] = row.split('\t');
@@ -121,6 +125,7 @@ printf '%s\n' "$shown" | sed 's/^$/--/'`;
       const isOwn = resolved === path || (ownFiles.includes(resolved) && isOwnName(baseName(link)));
       return isOwn && link !== path ? [link] : [];
     });
+
     const active = own.filter((field) => !['inactive', 'failed'].includes(field('ActiveState') ?? ''));
     return {
       hasFile,

@@ -95,6 +95,7 @@ ${printIfKeysFile(path, declared)}
 owner=$(dpkg-query -S "$path") || owner=$(rpm -qf --qf '%{NAME}:' "$path") || owner=$(ucfq -w "$path" | cut -d : -f 2)
 [ -z "$owner" ] || printf 'package %s\n' "\${owner%%:*}"`,
   );
+
   return {
     script: probe.script,
     parse(out) {

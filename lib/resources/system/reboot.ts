@@ -54,6 +54,7 @@ if [ "$state" != stopping ] && ! ${isShutdownDelayed}; then
 fi
 echo stopping`;
   withQuery({ kind: 'fixed', output: 'booted' }, { script });
+
   const deadline = performance.now() + limit * 1000;
   let status = 'stopping';
   while (performance.now() < deadline) {
@@ -61,6 +62,7 @@ echo stopping`;
     if (status === 'booted') return;
     await sleep(1000);
   }
+
   throw timedOut(`the host did not finish its reboot within ${limit} s: it is ${status}`, {
     fix: slowRebootFix('seconds'),
     touched: true,
@@ -162,6 +164,7 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
     when = on === undefined && once === undefined ? rebootRequired : sh`false`,
   } = options;
   checkOptions(when, once, seconds);
+
   const watched = listResources(on ?? []);
   const id = [options.when && 'when needed', on && 'after changes', once].filter(Boolean).join(', ') || 'when required';
   const stamps = watched.map((resource) => listStampKeys(resource, { kind: 'reboot', id }).map(stampPathOfKey));
@@ -170,6 +173,7 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
     { kind: 'reboot', isDefault: when === rebootRequired, hasOnce: once !== undefined },
     rebootProbe(when, causes, seconds),
   );
+
   const self: Resource<RebootState> = {
     kind: 'reboot',
     id,
@@ -192,6 +196,7 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
           fix: 'reboot it after the run',
         });
       }
+
       const record = sh`mkdir -p ${recordDir} || exit
 on_pending() { echo "$boot" >"$1" && sync -d "$1" || exit; }
 ${causes}`;

@@ -83,8 +83,10 @@ function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | unde
 export function sysctlsWithoutOverrideNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
+
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
+
   return {
     ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),
     id: name,

@@ -213,6 +213,7 @@ function checkPod(pod: StaticPod, vars: ClusterVars): readonly Problem[] {
     builtIn: pod.volumes,
     optional: listOptionalMounts(pod, vars),
   };
+
   const basic = [
     ...checkFlags(flagsOf(pod.component), set, {
       ...commonRules,
@@ -223,6 +224,7 @@ function checkPod(pod: StaticPod, vars: ClusterVars): readonly Problem[] {
     ...checkVolumes(volumes),
   ];
   if (hasError(basic)) return basic;
+
   // The operator's flags must also fit those that `security` and `componentFiles` add.
   const kubeadm = effectiveKubeadm(vars);
   const files = Object.keys(getComponentFiles(vars)?.[pod.name] ?? {}).map(

@@ -178,6 +178,7 @@ const checkImageCollection: Check = ({ get, pathOf }) => {
   const [high, low] = [Number(get(highField) ?? 85), Number(get(lowField) ?? 80)];
   const maxAge = parseDuration(get('imageMaximumGCAge')) ?? 0;
   const minAge = parseDuration(get('imageMinimumGCAge')) || 120_000;
+
   return [
     ...at(
       pathOf(get(lowField) === undefined ? highField : lowField),
@@ -253,6 +254,7 @@ const checkManagers: Check = ({ get, pathOf }) => {
   const reservesCpu = ['kubeReserved', 'systemReserved'].some((field) =>
     /[1-9]/.test(toText(getAtPath(get(field), ['cpu']) ?? '')),
   );
+
   return [
     ...at(
       pathOf('cpuManagerPolicy'),

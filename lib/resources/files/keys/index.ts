@@ -65,10 +65,12 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
   const problem = findInvalidValue(values, [], format === toml ? 'outside lists' : 'anywhere');
   if (problem !== undefined)
     throw badInput(`${kind} ${path}: ${formatPath(problem.path)} ${problem.message}`, { fix: problem.fix });
+
   const plain: unknown = JSON.parse(JSON.stringify(revealAll(values ?? {})));
   const data = toData(plain);
   if (!isMap(data) || data.size === 0)
     throw badInput(`${kind} ${path}: values has no keys`, { fix: "write values: { key: 'value' }" });
+
   const keys = listKeys(data);
   const hasSecret = containsSecret(values);
   const edit = createEditor(format, keys);
@@ -82,6 +84,7 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
     touchesOtherValues: true,
     evidence: evidenceOf(plain, [absolutePath(kind, path)]),
   });
+
   return extendBatchable(resource, {
     refuse(state) {
       const { error } = edit(textOf(state));

@@ -6,7 +6,7 @@
 // 4. All pods must be gone `seconds` after the last one was spared, because a storage pod may be waiting for that one.
 // 5. Afterwards, the workloads must recover.
 
-import { abbreviateNames, formatCount, getOrAdd } from '../../lib/internal.ts';
+import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
 import type { Baselines } from './baselines.ts';
 import { type Budgets, findBudgets } from './budgets.ts';
 import { defaultWorkloadSeconds } from './options.ts';
@@ -81,50 +81,125 @@ export interface Decision {
 /** How long an operator gets to create a missing pod. It may have been evicted itself. */
 const operatorSeconds = 120;
 
+/** The inputs of one decision. */
+interface Round {
+  readonly observed: Observation;
+  readonly rules: DrainRules;
+  readonly earlier: Timers;
+}
+
 export function decideDrain(observed: Observation, rules: DrainRules, earlier: Timers = new Map()): Decision {
-  const { stage, now, refused } = observed;
-  const timers = new Map(earlier);
-  const waited = (name: string): number => now - getOrAdd(timers, name, () => now);
+  const round: Round = { observed, rules, earlier };
+  const isLate = secondsWaited(round, 'stage') > rules.seconds;
+  const pods = classifyPods(round, isLate);
+  const shortfalls = findShortfalls(observed, rules, pods.candidates);
 
-  const pods = (observed.pods ?? []).filter((pod) => !(isTypha(pod) && refused?.has(pod.uid)));
-  const running = pods.filter(({ isTerminating, isFinished }) => !isTerminating && !isFinished);
-  const isLate = waited('stage') > rules.seconds;
-  const unmanaged = running.filter((pod) => isUnmanaged(pod) && !rules.deleteUnmanagedPods);
-  const ending = running.filter((pod) => unmanaged.includes(pod) || (pod.canEnd && !pod.isFailing && !isLate));
-  const candidates = running.filter((pod) => !ending.includes(pod));
-
-  const limit = getWorkloadLimit(observed, rules);
-  const found = findShortfalls(observed, rules, candidates);
   // The replacement for a pod that is still on the Node may not exist yet.
-  const isEvicting = !isLate && pods.length > found.length;
-  function judge(shortfall: Shortfall): 'wait' | 'stop' | 'accept' {
-    const { workload, nodes, mayBeScaledDown } = shortfall;
-    if (stage === 'start' && nodes.some((node) => rules.failedHosts?.has(node))) return 'stop';
-    if (isEvicting) return 'wait';
-    // The time limit starts again whenever another Node of the batch has gone first.
-    const isOverdue = waited(`${workloadName(workload)} after ${nodes.length} drains`) >= limit;
-    if (mayBeScaledDown) return waited(operatorTimer(workload)) >= Math.min(limit, operatorSeconds) ? 'accept' : 'wait';
-    if (!isOverdue) return 'wait';
-    return (rules.workloadSeconds ?? 0) > 0 || (stage === 'recover' && isBuiltIn(workload)) ? 'stop' : 'accept';
-  }
-  const withVerdict = (verdict: ReturnType<typeof judge>) => found.filter((each) => judge(each) === verdict);
-  const [awaited, failed, accepted] = [withVerdict('wait'), withVerdict('stop'), withVerdict('accept')];
-  for (const { workload } of observed.replicas)
-    if (!found.some((each) => each.workload === workload && each.mayBeScaledDown))
-      timers.delete(operatorTimer(workload));
+  const isEvicting = !isLate && pods.all.length > shortfalls.length;
+  const { awaited, failed, accepted } = judgeShortfalls(round, shortfalls, isEvicting);
+  const timers = updateTimers(round, shortfalls, isEvicting);
 
   const isLastPod = (pod: PodSummary): boolean => [...awaited, ...failed].some(({ lastPod }) => lastPod === pod);
-  const remaining = pods.filter((pod) => !isLastPod(pod));
-  const stop = { action: 'stop', evict: [], pods: remaining, shortfalls: failed, accepted, timers } as const;
-  if (isLate && unmanaged.length > 0) return { ...stop, pods: unmanaged };
+  const remaining = pods.all.filter((pod) => !isLastPod(pod));
+  const stop: Decision = { action: 'stop', evict: [], pods: remaining, shortfalls: failed, accepted, timers };
+  if (isLate && pods.unmanaged.length > 0) return { ...stop, pods: pods.unmanaged };
   if (failed.length > 0) return stop;
-  if (ending.length + awaited.length > 0) timers.delete('evictions');
-  else if (pods.length > 0 && waited('evictions') > rules.seconds) return stop;
 
-  const action = pods.length + awaited.length > 0 ? 'wait' : 'continue';
-  const evict = candidates.filter((pod) => !isLastPod(pod));
+  // Rule 4: the time for evictions runs only while nothing is spared.
+  if (pods.spared.length > 0 || awaited.length > 0) timers.delete('evictions');
+  else if (pods.all.length > 0) {
+    timers.set('evictions', startOf(round, 'evictions'));
+    if (secondsWaited(round, 'evictions') > rules.seconds) return stop;
+  }
+
+  const action = pods.all.length > 0 || awaited.length > 0 ? 'wait' : 'continue';
+  const evict = pods.candidates.filter((pod) => !isLastPod(pod));
   return { action, evict, pods: remaining, shortfalls: awaited, accepted, timers };
 }
+
+interface NodePods {
+  /** The pods that must be gone before the drain ends. */
+  readonly all: readonly PodSummary[];
+  /** The running pods that no controller would replace, unless the rules allow their deletion. */
+  readonly unmanaged: readonly PodSummary[];
+  /** The unmanaged pods, and those of rule 3. */
+  readonly spared: readonly PodSummary[];
+  /** The other running pods. They are evicted, unless rule 2 spares one. */
+  readonly candidates: readonly PodSummary[];
+}
+
+function classifyPods({ observed, rules }: Round, isLate: boolean): NodePods {
+  const all = (observed.pods ?? []).filter((pod) => !(isTypha(pod) && observed.refused?.has(pod.uid)));
+  const running = all.filter(({ isTerminating, isFinished }) => !isTerminating && !isFinished);
+
+  const isProtected = (pod: PodSummary): boolean => isUnmanaged(pod) && !rules.deleteUnmanagedPods;
+  const isSpared = (pod: PodSummary): boolean => isProtected(pod) || (pod.canEnd && !pod.isFailing && !isLate);
+  return {
+    all,
+    unmanaged: running.filter(isProtected),
+    spared: running.filter(isSpared),
+    candidates: running.filter((pod) => !isSpared(pod)),
+  };
+}
+
+type Verdict = 'awaited' | 'failed' | 'accepted';
+
+function judgeShortfalls(
+  round: Round,
+  shortfalls: readonly Shortfall[],
+  isEvicting: boolean,
+): Readonly<Record<Verdict, readonly Shortfall[]>> {
+  const groups = groupBy(shortfalls, (shortfall) => judge(round, shortfall, isEvicting));
+  return {
+    awaited: groups.get('awaited') ?? [],
+    failed: groups.get('failed') ?? [],
+    accepted: groups.get('accepted') ?? [],
+  };
+}
+
+function judge(round: Round, shortfall: Shortfall, isEvicting: boolean): Verdict {
+  if (followsFailedHost(round, shortfall)) return 'failed';
+  if (isEvicting) return 'awaited';
+
+  const { observed, rules } = round;
+  const { workload, mayBeScaledDown } = shortfall;
+  const limit = getWorkloadLimit(observed, rules);
+  if (mayBeScaledDown)
+    return secondsWaited(round, operatorTimer(workload)) < Math.min(limit, operatorSeconds) ? 'awaited' : 'accepted';
+  if (secondsWaited(round, workloadTimer(shortfall)) < limit) return 'awaited';
+
+  const mustRecover = (rules.workloadSeconds ?? 0) > 0 || (observed.stage === 'recover' && isBuiltIn(workload));
+  return mustRecover ? 'failed' : 'accepted';
+}
+
+const followsFailedHost = ({ observed, rules }: Round, { nodes }: Shortfall): boolean =>
+  observed.stage === 'start' && nodes.some((node) => rules.failedHosts?.has(node));
+
+/** Starts the timers of the stage and of the workloads, and resets those of operators that are no longer awaited. */
+function updateTimers(round: Round, shortfalls: readonly Shortfall[], isEvicting: boolean): Map<string, number> {
+  const timers = new Map(round.earlier).set('stage', startOf(round, 'stage'));
+
+  for (const shortfall of shortfalls) {
+    if (isEvicting || followsFailedHost(round, shortfall)) continue;
+    const names = [workloadTimer(shortfall), ...(shortfall.mayBeScaledDown ? [operatorTimer(shortfall.workload)] : [])];
+    for (const name of names) timers.set(name, startOf(round, name));
+  }
+
+  for (const { workload } of round.observed.replicas) {
+    const awaitsOperator = shortfalls.some((each) => each.workload === workload && each.mayBeScaledDown);
+    if (!awaitsOperator) timers.delete(operatorTimer(workload));
+  }
+  return timers;
+}
+
+/** A timer that is not running starts now. */
+const startOf = ({ observed, earlier }: Round, timer: string): number => earlier.get(timer) ?? observed.now;
+
+const secondsWaited = (round: Round, timer: string): number => round.observed.now - startOf(round, timer);
+
+/** The time limit starts again whenever another Node of the batch has gone first. */
+const workloadTimer = ({ workload, nodes }: Shortfall): string =>
+  `${workloadName(workload)} after ${nodes.length} drains`;
 
 const operatorTimer = (workload: Controller): string => `operator of ${workloadName(workload)}`;
 

@@ -1,7 +1,7 @@
 // Finds what a step would download, by running its role with real reads and an `ensure` that changes nothing.
 
 import { getOrAdd } from '../core/objects.ts';
-import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
+import type { Context, HostHandle, PreparedStep, RoleContext, Step } from '../play/role.ts';
 import { type Download, downloadOf, type ReadProbe } from '../resources/downloads.ts';
 import { buildContext, createEnsure } from './context.ts';
 
@@ -32,30 +32,48 @@ export async function listPendingDownloads(context: Context, step: BoundStep): P
   return pending;
 }
 
+/** Runs the role until it ends, or until its first `ensure` with a download, because what follows may need the files. */
+function listDownloads(context: Context, step: BoundStep): Promise<readonly Download[]> {
+  return new Promise((resolve, reject) => {
+    const ofUsedRoles: Download[] = [];
+    const use = async (used: Step): Promise<void> => {
+      if (used.isFor(context.host)) ofUsedRoles.push(...(await listDownloads(context, bindStep(context, used))));
+    };
+    const ensure = suspendAtDownloads((own) => resolve([...ofUsedRoles, ...own]));
+
+    const running = step.prepare().run({ ...buildDryRunContext(context, step, ensure), use });
+    running.then(() => resolve(ofUsedRoles), reject);
+  });
+}
+
+const bindStep = ({ host, inventory }: Context, step: Step): BoundStep => ({
+  dir: step.dir,
+  prepare: () => step.prepare(host, inventory),
+});
+
+/** Returns an `ensure` that changes nothing. A call with downloads reports them, and does not return. */
+const suspendAtDownloads = (report: (downloads: readonly Download[]) => void): Context['ensure'] =>
+  createEnsure((resources) => {
+    const downloads = resources.flatMap((resource) => downloadOf(resource) ?? []);
+    if (downloads.length === 0) return skipAll(resources);
+
+    report(downloads);
+    return suspendRole();
+  });
+
+/**
+ * Never settles, so no more code of the role runs. A rejection would run its `catch` and `finally` blocks, which could
+ * declare a fallback or act on the controller. The promise keeps nothing alive: the suspended role is garbage collected.
+ */
+const suspendRole = (): Promise<never> => new Promise(() => undefined);
+
 const skipAll = (resources: readonly unknown[]) =>
   Promise.resolve(resources.map(() => ({ status: 'ok' as const, out: undefined })));
 
-/** The role is abandoned at its first `ensure` with a download, because what follows may need the files. */
-function listDownloads(context: Context, step: BoundStep): Promise<readonly Download[]> {
+/** Reads are real. Notes, and the resources for other hosts, are ignored. */
+function buildDryRunContext(context: Context, step: BoundStep, ensure: Context['ensure']): RoleContext {
   const { host, facts, read, factsOfAll, inventory, failedHosts = new Set<string>() } = context;
-  return new Promise((resolve, reject) => {
-    const found: Download[] = [];
-    const ensure = createEnsure((resources) => {
-      const downloads = resources.flatMap((resource) => downloadOf(resource) ?? []);
-      if (downloads.length === 0) return skipAll(resources);
-      resolve([...found, ...downloads]);
-      return new Promise(() => undefined);
-    });
-    const on: Context['on'] = async (name) => ({ ...(await context.on(name)), ensure: createEnsure(skipAll) });
-    async function use(used: Step): Promise<void> {
-      const prepare = (): PreparedStep => used.prepare(host, inventory);
-      if (used.isFor(host)) found.push(...(await listDownloads(context, { dir: used.dir, prepare })));
-    }
-    const operations = { host, facts, read, factsOfAll, ensure, on, note: () => undefined };
-    const dryRun = { ...buildContext({ check: true, inventory, failedHosts }, step, operations), use };
-    step
-      .prepare()
-      .run(dryRun)
-      .then(() => resolve(found), reject);
-  });
+  const on: Context['on'] = async (name) => ({ ...(await context.on(name)), ensure: createEnsure(skipAll) });
+  const operations = { host, facts, read, factsOfAll, ensure, on, note: () => undefined };
+  return buildContext({ check: true, inventory, failedHosts }, step, operations);
 }

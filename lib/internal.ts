@@ -54,7 +54,7 @@ export {
   publicUrl,
   type RemoteChart,
 } from './core/pins.ts';
-export { pause, pollUntil, secondsOn } from './core/poll-until.ts';
+export { type PollReport, pause, pollUntil, secondsOn } from './core/poll-until.ts';
 export { getInventoryFolder, getPins } from './core/project.ts';
 export { listSelectedHosts, runState } from './core/run.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';

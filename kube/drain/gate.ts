@@ -55,6 +55,7 @@ export async function passGate(
   beforeGate.delete(node);
   const mark = await via.read(apiProbe('drain-mark', api, printMark(node), String));
   if (mark === '') return;
+
   if (workloadSeconds > 0) {
     const stored = records.has(node) ? [] : await via.read(recordsProbe(api));
     // The next Node of the batch may take a replica as soon as it is back. The gate of that Node then waits for it.
@@ -65,10 +66,13 @@ export async function passGate(
       return selectSharedRecords(own, listRecords(stored), beforeGate);
     };
     const getRecords = (): readonly DrainRecord[] => [parseMark(node, mark), ...selectRecords()];
-    const shortfalls = await awaitRecovery(via, api, getRecords, { seconds: 0, workloadSeconds, note });
+
+    const recovery = { seconds: 0, workloadSeconds, note, waitingHost: node };
+    const shortfalls = await awaitRecovery(via, api, getRecords, recovery);
     const fix = 'repair that workload and run again, or continue without it with -e drain.workloadSeconds=0';
     if (shortfalls.length > 0) throw refused(shortfalls.map(({ message }) => message).join('; '), { fix });
   }
+
   await via.ensure(unmarkedAfterPause(node, api, pauseSeconds));
 }
 

@@ -16,6 +16,8 @@ const workloadsPerRead = 50;
 
 interface Recovery extends DrainRules {
   readonly note?: Context['note'] | undefined;
+  /** The host whose role waits. */
+  readonly waitingHost: string;
 }
 
 /** Returns the workloads that stop the run, with the cause in their message. Other drains may change the records meanwhile. */
@@ -23,13 +25,19 @@ export async function awaitRecovery(
   via: HostHandle,
   api: ApiServer,
   getRecords: () => readonly DrainRecord[],
-  { note, ...rules }: Recovery,
+  { note, waitingHost, ...rules }: Recovery,
 ): Promise<readonly Shortfall[]> {
   const reader = { read: via.read, api };
   let pending = [...toBaselines(getRecords()).values()]
     .map(({ workload }) => workload)
     .toSorted((a, b) => a.namespace.localeCompare(b.namespace) || a.name.localeCompare(b.name));
-  const { shortfalls, accepted } = await repeatRounds({ host: via.host.name, every: 2 }, rules, async (decide) => {
+
+  const options = {
+    host: via.host.name,
+    every: 2,
+    report: { host: waitingHost, until: 'the workloads have recovered' },
+  };
+  const { shortfalls, accepted } = await repeatRounds(options, rules, async (decide) => {
     const current: Replicas[] = [];
     for (let i = 0; i < pending.length; i += workloadsPerRead)
       current.push(...(await readReplicas(reader, pending.slice(i, i + workloadsPerRead))));
@@ -40,10 +48,12 @@ export async function awaitRecovery(
     pending = [...decision.shortfalls, ...decision.accepted].map(({ workload }) => workload);
     return decision;
   });
+
   for (const shortfall of accepted) {
     if (shortfall.mayBeScaledDown) acceptLowerCount(note, shortfall);
     else note?.(await explainShortfall(reader, shortfall), { id: 'workload-not-recovered' });
   }
+
   const explained: Shortfall[] = [];
   for (const shortfall of shortfalls)
     explained.push({ ...shortfall, message: await explainShortfall(reader, shortfall) });
@@ -67,14 +77,14 @@ async function isFailingElsewhere(reader: ClusterReader, replicas: Replicas, bas
  * @throws Refused with a finding for each workload that has not recovered
  */
 export async function verifyRecovery(
-  { note }: Context,
+  { host, note }: Context,
   via: HostHandle,
   api: ApiServer,
   rules: DrainRules,
 ): Promise<void> {
   const stored = await via.read(recordsProbe(api));
   const records = listRecords(stored);
-  const shortfalls = await awaitRecovery(via, api, () => records, { ...rules, note });
+  const shortfalls = await awaitRecovery(via, api, () => records, { ...rules, note, waitingHost: host.name });
   const findings = shortfalls.map(
     ({ workload, message }): HostFinding => ({
       message,

@@ -1,13 +1,19 @@
 // Repeats one stage of a drain until its rules say to continue or to stop.
 
-import { pollUntil, secondsOn } from '../../lib/internal.ts';
+import { type PollReport, pollUntil, secondsOn } from '../../lib/internal.ts';
 import { type Decision, type DrainRules, decideDrain, type Observation, type Timers } from './rules.ts';
 
 export type Decide = (observed: Omit<Observation, 'now'>) => Decision;
 
+interface RoundOptions {
+  readonly host: string;
+  readonly every: number;
+  readonly report?: PollReport;
+}
+
 /** Each `round` observes the cluster, calls `decide` and acts. The `timeoutMultiplier` of `host` scales all time limits. */
 export function repeatRounds(
-  { host, every }: { readonly host: string; readonly every: number },
+  { host, every, report }: RoundOptions,
   rules: DrainRules,
   round: (decide: Decide) => Promise<Decision>,
 ): Promise<Decision> {
@@ -17,6 +23,8 @@ export function repeatRounds(
     timers = decision.timers;
     return decision;
   };
+
   const isDone = ({ action }: Decision): boolean => action !== 'wait';
-  return pollUntil(() => round(decide), { host, every, isDone, seconds: Number.POSITIVE_INFINITY });
+  const describe = ({ shortfalls }: Decision): string | undefined => report && shortfalls[0]?.message;
+  return pollUntil(() => round(decide), { host, every, isDone, describe, report, seconds: Number.POSITIVE_INFINITY });
 }

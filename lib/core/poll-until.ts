@@ -13,10 +13,23 @@ interface PollOptions<T> {
   readonly every?: number;
   /** Says what is still missing, for the regular report of a slow host. */
   readonly describe?: (value: T) => string | undefined;
+  /** Makes that report name the condition, for the host whose role waits. By default, it names the activity of `host`. */
+  readonly report?: PollReport | undefined;
 }
 
-/** The last result of `describe` for each host that is waiting. */
-export const pendingByHost = wholeRunState((): Map<string, string | undefined> => new Map());
+export interface PollReport {
+  readonly host: string;
+  /** A clause, such as `the workloads have recovered`. */
+  readonly until: string;
+}
+
+interface PendingPoll {
+  readonly until: string | undefined;
+  /** The last result of `describe`. */
+  readonly missing: string | undefined;
+}
+
+export const pendingByHost = wholeRunState((): Map<string, PendingPoll> => new Map());
 
 /** Returns the time limit that applies on this host. Use it in the message of a timeout. */
 export const secondsOn = (host: string, seconds: number): number =>
@@ -35,17 +48,18 @@ export function pause(seconds: number): Promise<void> {
  */
 export async function pollUntil<T>(
   read: () => Promise<T>,
-  { host, isDone, seconds, every = 1, describe }: PollOptions<T>,
+  { host, isDone, seconds, every = 1, describe, report }: PollOptions<T>,
 ): Promise<T> {
   const end = performance.now() + secondsOn(host, seconds) * 1000;
+  const waitingHost = report?.host ?? host;
   try {
     for (;;) {
       const value = await read();
       if (isDone(value) || performance.now() >= end) return value;
-      pendingByHost().set(host, describe?.(value));
+      pendingByHost().set(waitingHost, { until: report?.until, missing: describe?.(value) });
       await pause(Math.max(0, Math.min(every, (end - performance.now()) / 1000)));
     }
   } finally {
-    pendingByHost().delete(host);
+    pendingByHost().delete(waitingHost);
   }
 }

@@ -275,7 +275,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       run.assertPlanned?.({ host, role, ...on, kind, id }, isRollback),
     listPlanned: run.listPlanned?.bind(run, target.host.name),
     changeHistory: run.changeHistoryOf?.(target.host.name),
-    startActivity: (what) => run.startActivity?.({ host, role, what }),
+    startActivity: (what, isCondition = false) => run.startActivity?.({ host, role, what, isCondition }),
     report: (resource, status, changes, ms) => {
       const { kind, id } = resource;
       tracker?.report(target, resource, status);

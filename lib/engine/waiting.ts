@@ -10,6 +10,8 @@ export interface Activity {
   readonly host: string;
   readonly role?: string;
   readonly what: string;
+  /** Whether `what` is a clause, such as `etcd is healthy`. */
+  readonly isCondition?: boolean;
 }
 
 /** Starts an activity, and returns the function that ends it and all that the host has started since. */
@@ -31,7 +33,7 @@ export interface WaitReporter {
 
 interface Running extends Activity {
   readonly startedAt: number;
-  line?: string;
+  line?: string | undefined;
 }
 
 interface BusyHost {
@@ -53,13 +55,12 @@ export function createWaitReporter(emit: Emit): WaitReporter {
     const due = [...hosts.values()].filter(({ quietSince }) => now - quietSince >= quietMs);
     for (const host of due) host.quietSince = now;
 
-    const current = due
-      .flatMap(({ activities }) => activities.slice(-1))
-      .map((activity) => ({ ...activity, line: activity.line ?? pendingByHost().get(activity.host) }));
+    const current = due.flatMap(({ activities }) => activities.slice(-1)).map(withPendingPoll);
     for (const group of groupBy(current, ({ role, what, line }) => JSON.stringify([role, what, line])).values()) {
-      const [{ role, what, line, startedAt }] = group;
+      const [{ role, what, isCondition, line, startedAt }] = group;
       const names = group.flatMap(({ host }) => (host === '' ? [] : [host]));
-      emit({ type: 'waiting', hosts: names, what, ...omitUndefined({ role, line }), ms: now - startedAt });
+      const details = omitUndefined({ role, isCondition: isCondition || undefined, line });
+      emit({ type: 'waiting', hosts: names, what, ...details, ms: now - startedAt });
     }
   };
   const timer = setInterval(report, tickMs).unref();
@@ -85,4 +86,11 @@ export function createWaitReporter(emit: Emit): WaitReporter {
     },
     stop: () => clearInterval(timer),
   };
+}
+
+/** Adds what a wait on the controller has said about itself. */
+function withPendingPoll(activity: Running): Running {
+  const { until, missing } = pendingByHost().get(activity.host) ?? {};
+  const condition = until === undefined ? {} : { what: until, isCondition: true };
+  return { ...activity, ...condition, line: activity.line ?? missing };
 }

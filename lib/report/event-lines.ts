@@ -74,10 +74,11 @@ function formatEvent(event: RunEvent, isNewRole: boolean, options: LineFormatter
 }
 
 /** Returns, for example, `… web1 · app: waiting for command migrate (30 s); last output: step 3 of 9`. */
-function formatWaiting({ hosts, role, what, line, ms }: EventOfType<'waiting'>): string {
+function formatWaiting({ hosts, role, what, isCondition, line, ms }: EventOfType<'waiting'>): string {
   const origin = [formatHostList(hosts), role].filter(Boolean).join(' · ');
+  const subject = `${isCondition ? 'until' : 'for'} ${oneLine(what)}`;
   const output = line === undefined ? '' : `; last output: ${oneLine(line)}`;
-  return `… ${origin === '' ? '' : `${origin}: `}waiting for ${oneLine(what)} (${formatElapsed(ms)})${output}`;
+  return `… ${origin === '' ? '' : `${origin}: `}waiting ${subject} (${formatElapsed(ms)})${output}`;
 }
 
 function formatRollback(event: EventOfType<'rollback'>, paint: Paint): string {

@@ -39,7 +39,17 @@ export type RunEvent =
   /** A line of live output from a long-running command. */
   | { type: 'output'; host: string; role: string; what: string; line: string; at: number }
   /** Repeated while hosts are busy for a long time. `line` is the last output, and `ms` the time that `what` has taken. */
-  | { type: 'waiting'; hosts: readonly string[]; role?: string; what: string; line?: string; ms: number; at: number }
+  | {
+      type: 'waiting';
+      hosts: readonly string[];
+      role?: string;
+      what: string;
+      /** Set if `what` is a clause, such as `etcd is healthy`. */
+      isCondition?: true;
+      line?: string;
+      ms: number;
+      at: number;
+    }
   /** The `resources` of a `withRollback`, each as its kind and id. Their own events have reported them as changed or failed. */
   | {
       type: 'rollback';

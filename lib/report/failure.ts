@@ -67,7 +67,7 @@ export function appendCause(message: string, { said: output }: ErrorDetails): st
   return cause === undefined ? message : `${message}: ${oneLine(cause)}`;
 }
 
-/** Returns, for example, `mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing`. */
+/** Returns, for example, `mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing`. */
 export const formatFailureLine = (error: KonvergeError): string => formatHeadline(error, joinFindings(error));
 
 /** Returns the message for a place that has one line. A guard's refusal has one finding on each line. */
@@ -90,10 +90,10 @@ function formatHeadline(error: KonvergeError, message: string, hosts?: string): 
 /** States whether the host was changed, unless the message already does. */
 function formatImpact({ details }: KonvergeError): string {
   if (details.statesImpact || details.touched === undefined || details.place?.host === undefined) return '';
-  if (details.touched) return ', the host may have been changed';
+  if (details.touched) return '; the host may have been changed';
   if (details.followsChanges === true) return ', after earlier changes by this role';
   // Earlier steps, in this role or another, may have changed the host.
-  return details.place.role === undefined ? ', the host was not changed' : ', this step changed nothing';
+  return details.place.role === undefined ? '; the host was not changed' : '; this step changed nothing';
 }
 
 function toLines(text: string | undefined): readonly string[] {

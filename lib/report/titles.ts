@@ -13,3 +13,13 @@ export const failedResource = ({ details: { place } }: KonvergeError): string | 
 /** The id of an `httpCheck` is its URL. */
 const renameWait = (title: string): string =>
   title.replace(/^gate (?=https?:\/\/\S+$)/, 'httpCheck ').replace(/^gate /, 'waitFor ');
+
+/** The verbs that mark the id of a wait as a clause. */
+const clauseVerb =
+  / (is|are|has|have|can|accepts|answers|exists|forwards|keeps|listens|responds|runs|serves|works)( |$)/;
+
+/** The id of a wait is a condition, such as `etcd is healthy`, or else a name, such as `socket` or a URL. */
+export function describeWait(id: string): { readonly what: string; readonly isCondition: boolean } {
+  const [mainClause = ''] = id.split(/ (?:that|which) /);
+  return { what: id, isCondition: clauseVerb.test(mainClause) };
+}

@@ -7,7 +7,16 @@ import { during } from '../waiting.ts';
 import { createWriter, type LostCommand } from '../writer.ts';
 import { selectCandidates } from './batch-selection.ts';
 import { sendBatch } from './batch-writes.ts';
-import { type EnsureCall, type Item, itemsFrom, priorAfter, resourcesOf, runAccess, unchanged } from './call.ts';
+import {
+  type EnsureCall,
+  type Item,
+  itemsFrom,
+  priorAfter,
+  resourcesOf,
+  runAccess,
+  startWait,
+  unchanged,
+} from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
 import { assertNoFailure, outcomeWithoutValue, reportUnknownResult } from './lost-command.ts';
 import { reprobe, selectToReprobe, setStates } from './probe.ts';
@@ -33,9 +42,11 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   await item.rollback?.beforeApply(item);
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => sendBatch(call, item).then(() => applyOrReplay(call, item));
-  // The id of a wait names its condition.
-  const what = effectOf(item.resource) === 'wait' ? item.resource.id : resourceTitle(item.resource);
-  return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
+  const end =
+    effectOf(item.resource) === 'wait'
+      ? startWait(context, item.resource)
+      : context.startActivity?.(resourceTitle(item.resource));
+  return during(end, apply).finally(() => context.afterApply());
 }
 
 async function assertAllowed({ context, prior }: EnsureCall, item: Item): Promise<void> {

@@ -2,6 +2,7 @@
 
 import type { Session } from '../../connection/session.ts';
 import type { ResourceStatus, RollbackStatus } from '../../report/events.ts';
+import { describeWait } from '../../report/titles.ts';
 import type {
   AnyResource,
   Change,
@@ -52,7 +53,7 @@ export interface EnsureContext {
   /** Set with `--plan`. */
   readonly changeHistory?: ChangeHistory | undefined;
   /** Names what the host is doing, until the returned function is called. */
-  startActivity?(what: string): (() => void) | undefined;
+  startActivity?(what: string, isCondition?: boolean): (() => void) | undefined;
   report(resource: AnyResource, status: ResourceStatus, changes: readonly Change[], ms: number): void;
   reportOutput(command: string, line: string): void;
   reportRollback?(id: string, status: RollbackStatus, resources: readonly string[]): void;
@@ -133,3 +134,9 @@ export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChan
   unprivilegedUid: prior.unprivilegedUid,
   changed: (other) => other === resource || prior.changed(other),
 });
+
+/** Starts the activity of a wait, and returns the function that ends it. */
+export function startWait(context: EnsureContext, { id }: AnyResource): (() => void) | undefined {
+  const { what, isCondition } = describeWait(id);
+  return context.startActivity?.(what, isCondition);
+}

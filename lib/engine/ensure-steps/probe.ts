@@ -4,7 +4,15 @@ import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseStates, resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
-import { type EnsureCall, type EnsureContext, type Item, itemsFrom, priorAfter, resourcesOf } from './call.ts';
+import {
+  type EnsureCall,
+  type EnsureContext,
+  type Item,
+  itemsFrom,
+  priorAfter,
+  resourcesOf,
+  startWait,
+} from './call.ts';
 
 /** Starts a call by probing its resources in one round trip. */
 export async function probeAll(context: EnsureContext, resources: readonly AnyResource[]): Promise<EnsureCall> {
@@ -27,17 +35,23 @@ export const needsProbe = (resource: AnyResource, check: boolean): boolean =>
   !check || effectOf(resource) === 'change' || resource.refuse !== undefined;
 
 async function probeStates(context: EnsureContext, resources: readonly AnyResource[]): Promise<readonly unknown[]> {
-  const end = context.startActivity?.(describeProbes(resources));
-  const results = await during(end, () => context.probe(probeScripts(resources)));
+  const results = await during(startProbes(context, resources), () => context.probe(probeScripts(resources)));
   noteLeftovers(context, resources, results);
   return parseStates(resources, results);
 }
 
 const maxNamedProbes = 3;
 
-function describeProbes(resources: readonly AnyResource[]): string {
+/** Starts the activity. The probe of a single wait is the first check of its condition. */
+function startProbes(context: EnsureContext, resources: readonly AnyResource[]): (() => void) | undefined {
+  const [first] = resources;
+  if (resources.length === 1 && first !== undefined && effectOf(first) === 'wait') return startWait(context, first);
+
+  const titles = resources
+    .slice(0, maxNamedProbes)
+    .map((resource) => (effectOf(resource) === 'wait' ? `"${resource.id}"` : displayTitle(resource)));
   const more = resources.length > maxNamedProbes ? ` and ${resources.length - maxNamedProbes} more` : '';
-  return `the state of ${resources.slice(0, maxNamedProbes).map(displayTitle).join(', ')}${more}`;
+  return context.startActivity?.(`the state of ${titles.join(', ')}${more}`);
 }
 
 function noteLeftovers(

@@ -122,9 +122,12 @@ test('a health check that fails after a change has its own name, and does not de
   expect(read('run.log')).toContain(`"resource":"gate ${url}"`);
 });
 
-test('a long wait says in a pipe what it waits for, and what it last saw', async () => {
-  const ready = join(folder, 'ready');
-  const wait = waitFor('the API', { until: sh`echo status 503; test -e ${ready}`, seconds: 60, every: 0.1, fix: 'x' });
+test.each([
+  ['for', 'the API'],
+  ['until', 'the API is ready'],
+])('a long wait says in a pipe that it waits %s %s, and what it last saw', async (word, id) => {
+  const ready = join(folder, `ready-${word}`);
+  const wait = waitFor(id, { until: sh`echo status 503; test -e ${ready}`, seconds: 60, every: 0.1, fix: 'x' });
   const book = playbook('site', ({ all }) => [play('One', all, [tasks('app', ({ ensure }) => ensure(wait))])]);
   rmSync(join(folder, 'run.log'), { force: true });
   vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval', 'performance'] });
@@ -133,8 +136,8 @@ test('a long wait says in a pipe what it waits for, and what it last saw', async
   vi.advanceTimersByTime(30_000);
   writeFileSync(ready, '');
   const { stdout } = await running.finally(() => vi.useRealTimers());
-  expect(stdout).toContain('… h1 · app: waiting for the API (30 s); last output: status 503\n');
-  expect(read('run.log')).toContain('"type":"waiting","hosts":["h1"],"what":"the API"');
+  expect(stdout).toContain(`… h1 · app: waiting ${word} ${id} (30 s); last output: status 503\n`);
+  expect(read('run.log')).toContain(`"type":"waiting","hosts":["h1"],"what":"${id}"`);
 });
 
 test.each([

@@ -66,3 +66,27 @@ test('a wait on the controller says what is still missing', async () => {
   expect(reports[1]).toContain('pod x is Pending');
   expect(after(30)).toEqual(['… a · verify: waiting for the role (1 m 30 s)']);
 });
+
+test('a condition follows "until"', () => {
+  const { start, after } = createReporter();
+  start({ host: 'a', role: 'app', what: 'etcd is healthy', isCondition: true });
+  expect(after(30)).toEqual(['… a · app: waiting until etcd is healthy (30 s)']);
+});
+
+test('a wait on the controller can name its condition, for the host whose role reads through another', async () => {
+  const { start, after } = createReporter();
+  start({ host: 'worker', role: 'drain-gate', what: 'the role' });
+  const reports: string[] = [];
+  await pollUntil(async () => reports.push(...after(30)), {
+    host: 'control-plane',
+    seconds: 300,
+    every: 0,
+    describe: () => 'web has 1 Ready pod',
+    report: { host: 'worker', until: 'the workloads have recovered' },
+    isDone: (count) => count === 2,
+  });
+  expect(reports[1]).toBe(
+    '… worker · drain-gate: waiting until the workloads have recovered (1 m 00 s); last output: web has 1 Ready pod',
+  );
+  expect(after(30)).toEqual(['… worker · drain-gate: waiting for the role (1 m 30 s)']);
+});

@@ -5,7 +5,7 @@ import { validationError } from '../../support/sample-events.ts';
 
 test('a failure shows the location, message, command, output, source line and fix', () => {
   expect(formatFailure(validationError)).toMatchInlineSnapshot(`
-    "✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
+    "✖ mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
       from:    roles/chrony/index.ts:22
@@ -18,7 +18,7 @@ test.each([
   [commandFailed('failed', { place: { host: 'a' } }), 'a: failed'],
   [
     commandFailed('failed', { place: { host: 'a', resource: 'file /x' }, touched: true }),
-    'a · file /x: failed, the host may have been changed',
+    'a · file /x: failed; the host may have been changed',
   ],
   [
     commandFailed('failed, /x was not touched', { statesImpact: true, place: { host: 'a' }, touched: false }),

@@ -92,7 +92,7 @@ test('a real run ends with its changes, and then its failures', async () => {
     ✖ wn02: no route to host
       fix:     is it up?
 
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
       from:    roles/chrony/index.ts:22

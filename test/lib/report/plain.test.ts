@@ -27,7 +27,7 @@ test('the plain view prints headings, changes, notes, failures and the recap', a
     — chrony
     ± wn01 · chrony · file /etc/chrony.conf: content differs (210 ms)
     ℹ wn01 · chrony: the clock was 3 s behind
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing
 
     host   ok  changed  failed  unreachable  skipped    time  round trips
     mn01    1        0       1            0        0  401 ms            3
@@ -40,7 +40,7 @@ test('the plain view prints headings, changes, notes, failures and the recap', a
     ✖ wn02: no route to host
       fix:     is it up?
 
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing
       command: chronyd -p -f /etc/.chrony.conf.a1b2   (root, exit 1, 0.2 s)
       output:  Could not parse directive \`servr\` at line 3
       from:    roles/chrony/index.ts:22
@@ -82,7 +82,7 @@ test('--check --diff prints pending changes with their diffs', async () => {
     — chrony
     ± wn01 · chrony · file /etc/chrony.conf: would change: content differs
     ℹ wn01 · chrony: the clock was 3 s behind
-    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed, this step changed nothing
+    ✖ mn01 · chrony · file /etc/chrony.conf: validation failed; this step changed nothing
       wn01
         --- before: /etc/chrony.conf
         +++ after: /etc/chrony.conf

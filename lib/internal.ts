@@ -114,6 +114,7 @@ export {
   updatesInstalled,
 } from './resources/packages/updates.ts';
 export { planned } from './resources/planned.ts';
+export { describeUncheckedSources, uncheckedSourcesId } from './resources/provisional-notes.ts';
 export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';

@@ -16,11 +16,11 @@ export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
   const held = new Map<string, () => Promise<void>>();
   return {
     emit(event) {
-      const note = event.type === 'note' ? findProvisionalNote(event.id, event.text) : undefined;
+      const note = event.type === 'note' ? findProvisionalNote(event.id, event.text, run.check) : undefined;
       if (event.type !== 'note' || note === undefined) return run.emit(event);
       held.set(JSON.stringify(event), async () => {
-        const isDropped = await abortable(isUntrue(run, event.host, note), abandoned).catch(() => false);
-        if (!isDropped) run.emit(event);
+        const isWithdrawn = await abortable(isUntrue(run, event.host, note), abandoned).catch(() => false);
+        if (!isWithdrawn) run.emit(event);
       });
     },
     release: async () => void (await Promise.all([...held.values()].map((give) => give()))),
@@ -29,8 +29,8 @@ export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
 
 async function isUntrue(run: RunState, host: string, note: ProvisionalNote): Promise<boolean> {
   const { changes } = historyOf(run.history, host, host);
-  if (changes.some(({ resource }) => note.settings.some((name) => resource.manages?.[name] === 'true'))) return true;
-  if (run.check || changes.length === 0 || run.failedHosts.has(host)) return false;
+  if (changes.some(({ resource }) => note.isResolvedBy(resource))) return true;
+  if (note.isUntrue === undefined || run.check || changes.length === 0 || run.failedHosts.has(host)) return false;
 
   const { session } = await run.pool.open(host);
   const [result] = await session.run([note.isUntrue.script], { repeatable: true });

@@ -6,9 +6,11 @@ import {
   assertNoProblems,
   type BoundStep,
   type Download,
+  describeUncheckedSources,
   listPendingDownloads,
   named,
   noStagedFiles,
+  uncheckedSourcesId,
   useProxyOfCurl,
   withQuery,
   withSingleReads,
@@ -23,7 +25,7 @@ type Steps = readonly Step<ClusterVars>[];
 
 /**
  * Returns a preflight step that refuses a host if a source lacks a file or Kubernetes package that the host still needs
- * for `steps`. A source that cannot be asked gives a note.
+ * for `steps`. A source that cannot be asked gives a note, unless the run then downloads from it.
  */
 export const checkDownloads = (steps: Steps): Step<ClusterVars> =>
   stepAheadOf(steps, { name: 'check-downloads', taskTags: [] }, checkSources).tagged('preflight');
@@ -106,15 +108,17 @@ async function checkSources(given: Context, steps: readonly BoundStep[], vars: C
   const answers = await Promise.all(
     lists.flat().map(async (download) => ({ title: download.title, ...(await download.checkSource(context.read)) })),
   );
+
   // Without the proxy, another server may have answered.
   const isConclusive = hasProxy || buildProxyVars(vars) === undefined;
   const failed = answers.filter((answer) => answer.status !== 'available');
   const missing = failed.filter(({ status }) => status === 'missing' && isConclusive);
   const unknown = failed.filter((answer) => !missing.includes(answer));
   if (unknown[0] !== undefined) {
-    const titles = [...new Set(unknown.map(({ title }) => title))].join(', ');
-    context.note(`the sources of ${titles} cannot be checked yet: ${unknown[0].reason}`, { id: 'download-unchecked' });
+    const titles = [...new Set(unknown.map(({ title }) => title))];
+    context.note(describeUncheckedSources(titles, unknown[0].reason), { id: uncheckedSourcesId });
   }
+
   const fix =
     getBundleUrl(vars) === undefined
       ? 'set a version that the source has, or add this one to your mirror'

@@ -20,7 +20,7 @@ import { calicoManifestName, checksumKey, listArtifacts } from '../core/sources.
 import { createFinding, type Finding } from '../core/status.ts';
 import { type ClusterHost, isNode } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
-import { listSecurityNotes } from './security-notes.ts';
+import { listSecurityNotesOfVars } from './security-notes.ts';
 
 function checkKubernetes(kubernetes: string, today: Date): readonly Diagnostic[] {
   const minor = knownMinor(kubernetes);
@@ -137,8 +137,7 @@ const releaseNotes = defineRole({
     if (!isReporter(context, versions)) return;
     for (const { message, fix } of [...checkKubernetes(versions.kubernetes, new Date()), ...notes])
       context.note(`${message}; ${fix}`);
-    for (const { id, message, fix } of listSecurityNotes(versions, versions))
-      context.note(`${message}; ${fix}`, { id });
+    for (const { id, message, fix } of listSecurityNotesOfVars(versions)) context.note(`${message}; ${fix}`, { id });
   },
 });
 

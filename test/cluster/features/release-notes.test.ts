@@ -56,6 +56,10 @@ test.each([site, upgrade])('$name prints each note once', async (playbook) => {
     expect.stringMatching(/containerd 1\.6\.33 .*set versions\.containerd to 1\.7\.36/),
     expect.stringMatching(/runc 1\.1\.12 .*set versions\.runc to 1\.3\.7/),
   ]);
+  // The step knows only the vars, and also runs before the first installation.
+  expect(hosts.notes.filter((text) => text.includes('or `npx konverge site` if there is no cluster yet'))).toHaveLength(
+    2,
+  );
 });
 
 test('status lists them as notes, which keep its exit code', async () => {

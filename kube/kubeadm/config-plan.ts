@@ -20,7 +20,7 @@ export interface PlanInput {
   /** What kubeadm writes without any vars. If that is unknown, the vars are only merged. */
   readonly defaults: string | undefined;
   /** The names of the settings that the vars once had. */
-  readonly dropped: readonly string[];
+  readonly leftovers: readonly string[];
   readonly repairDrift?: boolean | undefined;
 }
 
@@ -54,9 +54,9 @@ export const parseConfig = (text: string): Fields | undefined => parseOnce(text)
 
 const merge = memoize(([text, fields]: readonly [string, Fields]) => mergeConfigFields(text, fields), JSON.stringify);
 
-/** Sets the fields, gives the dropped ones kubeadm's value again, and finds or repairs all other differences. */
+/** Sets the fields, gives the leftovers kubeadm's value again, and finds or repairs all other differences. */
 export function planConfig(
-  { current, defaults, dropped, repairDrift = false }: PlanInput,
+  { current, defaults, leftovers, repairDrift = false }: PlanInput,
   fields: Fields,
   isHarmless: (difference: Difference) => boolean = () => false,
 ): Plan {
@@ -72,7 +72,7 @@ export function planConfig(
 
   const desired = parseConfig(desiredText);
   const differences = listDifferences(parseConfig(merged), desired);
-  const undone = differences.filter(({ name }) => dropped.some((other) => `${name}.`.startsWith(`${other}.`)));
+  const undone = differences.filter(({ name }) => leftovers.some((other) => `${name}.`.startsWith(`${other}.`)));
   const drift = differences.filter((difference) => !undone.includes(difference) && !isHarmless(difference));
   const corrected = repairDrift ? [...undone, ...drift] : undone;
   const names = drift.map(({ name }) => name);

@@ -48,8 +48,8 @@ export async function updateKubelet(context: Context, settings: KubeletSettings)
   await context.ensure(cluster && record.add(entries), defaults?.cached);
   if (current === undefined) return;
 
-  const dropped = withoutEntries(recorded, entries);
-  const plans = planFiles(context.host.name, settings, { current, defaults, dropped });
+  const leftovers = withoutEntries(recorded, entries);
+  const plans = planFiles(context.host.name, settings, { current, defaults, leftovers });
   await reportDrift(context, settings, current, plans);
   if (!isUsable({ text: plans.config.text, flags: plans.flags.text })) {
     context.note(`the kubelet's settings were not applied, because ${path} or ${flagsFile} cannot be read`);
@@ -57,7 +57,7 @@ export async function updateKubelet(context: Context, settings: KubeletSettings)
   }
 
   await applyPlans(context, settings, current, plans);
-  await context.ensure(defaults && record.drop(dropped));
+  await context.ensure(defaults && record.drop(leftovers));
 }
 
 async function readLocalConfig({ ensure, read }: Context): Promise<LocalConfig | undefined> {
@@ -95,18 +95,18 @@ type Plans = Readonly<Record<'config' | 'flags' | 'instance', Plan>>;
 interface Observation {
   readonly current: LocalConfig;
   readonly defaults: KubeletDefaults | undefined;
-  readonly dropped: readonly { readonly type: string; readonly name: string }[];
+  readonly leftovers: readonly { readonly type: string; readonly name: string }[];
 }
 
 function planFiles(
   nodeName: string,
   { kubelet, kubeletExtraArgs, repairDrift }: KubeletSettings,
-  { current, defaults, dropped }: Observation,
+  { current, defaults, leftovers }: Observation,
 ): Plans {
   const input = (key: 'text' | 'flags' | 'instance', type?: string) => ({
     current: current[key],
     defaults: defaults?.[key],
-    dropped: dropped.filter((entry) => entry.type === type).map(({ name }) => name),
+    leftovers: leftovers.filter((entry) => entry.type === type).map(({ name }) => name),
     repairDrift,
   });
   const hasInstance = defaults !== undefined && defaults.instance !== '';

@@ -26,8 +26,8 @@ export function planKubeletConfig(input: PlanInput, fields: Fields, hasSystemdRe
     !hasSystemdResolvConf &&
     input.current.includes(systemdResolvConf) &&
     parseConfig(input.current)?.['resolvConf'] === systemdResolvConf;
-  const dropped = isInherited ? [...input.dropped, 'resolvConf'] : input.dropped;
-  return planConfig({ ...input, dropped }, fields, isHarmlessField);
+  const leftovers = isInherited ? [...input.leftovers, 'resolvConf'] : input.leftovers;
+  return planConfig({ ...input, leftovers }, fields, isHarmlessField);
 }
 
 /** These flags depend on the kubeadm that joined the node, or are used only to register it. */
@@ -39,7 +39,7 @@ function isHarmlessFlag(name: string, value: string | undefined, nodeName: strin
 
 /** `planConfig` for kubeadm-flags.env. */
 export function planKubeletFlags(
-  { current, defaults, dropped, repairDrift = false }: PlanInput,
+  { current, defaults, leftovers, repairDrift = false }: PlanInput,
   flags: Readonly<Record<string, string>>,
   nodeName: string,
 ): Plan {
@@ -55,7 +55,7 @@ export function planKubeletFlags(
   const differing = [...new Set([...values.keys(), ...desired.keys()])].filter(
     (name) => values.get(name) !== desired.get(name),
   );
-  const undone = differing.filter((name) => dropped.includes(name));
+  const undone = differing.filter((name) => leftovers.includes(name));
   const edited = differing.filter(
     (name) => !undone.includes(name) && !isHarmlessFlag(name, values.get(name), nodeName),
   );

@@ -149,7 +149,7 @@ export interface Watch {
   readonly backup: boolean;
 }
 
-/** Something that stays on a host when its resource leaves the project. It is recorded there, so it holds only names. */
+/** Something that stays on a host when its resource is removed from the project. It is recorded there, so it holds only names. */
 export interface Subject {
   /** Such as `user` or `database`. */
   readonly type: string;

@@ -39,8 +39,8 @@ interface Names {
   readonly recorded: readonly RecordEntry[];
 }
 
-/** Returns the recorded names that have left the vars. A domain name without a record is drift. */
-export function findDroppedNames(
+/** Returns the recorded names that were removed from the vars. A domain name without a record is drift. */
+export function findLeftoverNames(
   context: Pick<Context, 'note'>,
   { repairDrift, dnsDomain, serviceSubnet }: ClusterSettings,
   { certificate, wanted, recorded }: Names,
@@ -50,16 +50,16 @@ export function findDroppedNames(
   const kept = new Set([...wanted, ...serviceNames].map(normalize));
   const isService = (name: string): boolean => serviceSubnet.split(',').some((subnet) => networkContains(subnet, name));
   const isUnwanted = (name: string): boolean => !kept.has(normalize(name)) && !isService(name);
-  const dropped = recorded.map(({ name }) => name).filter(isUnwanted);
+  const leftovers = recorded.map(({ name }) => name).filter(isUnwanted);
   const unknown = listDnsNames(certificate).filter(
-    (name) => name.includes('.') && isUnwanted(name) && !dropped.map(normalize).includes(name),
+    (name) => name.includes('.') && isUnwanted(name) && !leftovers.map(normalize).includes(name),
   );
-  if (repairDrift === true) return [...dropped, ...unknown];
+  if (repairDrift === true) return [...leftovers, ...unknown];
   if (unknown.length > 0)
     noteDrift(
       context,
       apiServerCertFile,
       unknown.map((name) => `the name ${name}`),
     );
-  return dropped;
+  return leftovers;
 }

@@ -30,13 +30,13 @@ export function missingNames(pem: string, names: readonly string[]): readonly st
 }
 
 /**
- * Reissues the API server certificate if it lacks any of `names`, or has one of `dropped`. The API server reloads it within a minute.
+ * Reissues the API server certificate if it lacks any of `names`, or has one of `leftovers`. The API server reloads it within a minute.
  */
 export function apiServerCertificate(
   names: readonly string[],
   config: string,
   { address, port }: ApiServer,
-  dropped: readonly string[] = [],
+  leftovers: readonly string[] = [],
 ): Resource<string> {
   const isServed = sh`[ "$(openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | serial 2>/dev/null)" = "$expected" ]`;
   return {
@@ -48,7 +48,7 @@ export function apiServerCertificate(
     },
     diff: (pem) => [
       ...missingNames(pem, names).map((name) => ({ path: 'SAN', to: name })),
-      ...listedNames(pem, dropped).map((name) => ({ path: 'SAN', from: name })),
+      ...listedNames(pem, leftovers).map((name) => ({ path: 'SAN', from: name })),
     ],
     async apply(host) {
       await host.run(

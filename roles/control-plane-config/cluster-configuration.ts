@@ -55,14 +55,14 @@ const mutableFields = ['apiServer', 'controllerManager', 'scheduler', 'etcd', 'd
  * Merges the mutable fields of `desired` into the stored ClusterConfiguration. Returns `stored` unchanged if it is
  * equivalent: kubeadm omits empty values, and writes flags as either a map or a list.
  */
-export function mergeSettings(stored: string, desired: Fields, droppedSans: readonly string[] = []): string {
+export function mergeSettings(stored: string, desired: Fields, leftoverSans: readonly string[] = []): string {
   const [current] = parseDocuments(stored);
   const isSame = mutableFields.every((name) =>
     isDeepStrictEqual(normalize(getAtPath(current, [name])), normalize(getAtPath(desired, [name]))),
   );
   const hasLifetime = parseDuration(getLifetime(current)) === parseDuration(getLifetime(desired));
   const isStored = (name: string): boolean => listSans(current).includes(name);
-  if (isSame && hasLifetime && listSans(desired).every(isStored) && !droppedSans.some(isStored)) return stored;
+  if (isSame && hasLifetime && listSans(desired).every(isStored) && !leftoverSans.some(isStored)) return stored;
   // YAML 1.1, so that strings such as `on` are quoted.
   const document = parseDocument(stored, { version: '1.1' });
   for (const name of ['apiVersion', ...mutableFields]) document.setIn([name], getAtPath(desired, [name]));

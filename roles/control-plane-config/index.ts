@@ -14,7 +14,7 @@ import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
 import { type Context, defineRole, type Probe, pkg, refused } from '../../lib/index.ts';
 import { getAtPath, withoutEntries } from '../../lib/internal.ts';
 import { apiServerCertificate, applySuppliedAuthorities, missingNames } from './certificate.ts';
-import { findDroppedNames, listedNames, namesRecord, toEntries } from './certificate-names.ts';
+import { findLeftoverNames, listedNames, namesRecord, toEntries } from './certificate-names.ts';
 import { checkImmutableSettings, findClusterConfiguration, listSans, mergeSettings } from './cluster-configuration.ts';
 import { type ControlPlaneState, controlPlaneStateProbe, tidiedFiles } from './pod-files.ts';
 import { restartChangedPods } from './restart.ts';
@@ -54,15 +54,15 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   if (state === undefined) return;
   const { certificate } = state;
   const wanted = listSans(findClusterConfiguration(config));
-  const dropped = findDroppedNames(context, vars, { certificate, wanted, recorded });
-  const updated = updateStoredConfig(state, config, dropped);
+  const leftovers = findLeftoverNames(context, vars, { certificate, wanted, recorded });
+  const updated = updateStoredConfig(state, config, leftovers);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);
   await assertSafeEncryptionChange(context, state.pods.get('kube-apiserver'), vars.decrypts === true);
   const names = [vars.endpoint, vars.vip ?? [], vars.certSANs, host.name, listNodeAddresses(host, vars)].flat();
-  const unrecorded = withoutEntries(toEntries([...vars.certSANs, ...dropped]), recorded);
+  const unrecorded = withoutEntries(toEntries([...vars.certSANs, ...leftovers]), recorded);
   if (unrecorded.length > 0) await ensure(namesRecord.add(unrecorded));
-  if (missingNames(certificate, names).length + listedNames(certificate, dropped).length > 0) {
-    await ensure(pkg('openssl'), apiServerCertificate(names, config, api, dropped));
+  if (missingNames(certificate, names).length + listedNames(certificate, leftovers).length > 0) {
+    await ensure(pkg('openssl'), apiServerCertificate(names, config, api, leftovers));
   }
   await applySuppliedAuthorities(context, usedAuthorities(vars.authorities, vars));
   await restartChangedPods(context, vars, state);
@@ -73,7 +73,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
     }
     await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', updated, api));
   }
-  if (dropped.length > 0) await ensure(namesRecord.drop(toEntries(dropped)));
+  if (leftovers.length > 0) await ensure(namesRecord.drop(toEntries(leftovers)));
   // Under `--check`, the first node has not stored the new configuration as it would have by now.
   const tidied = tidiedFiles(vars, state, isStoring || context.check ? updated : state.stored);
   if (tidied.length > 0) await ensure(tidied);
@@ -103,9 +103,9 @@ const addonImages = (configuration: string): string =>
  * Returns the ClusterConfiguration to store.
  * @throws Refused if the vars change an immutable setting
  */
-function updateStoredConfig({ stored }: ControlPlaneState, config: string, droppedSans: readonly string[]): string {
+function updateStoredConfig({ stored }: ControlPlaneState, config: string, leftoverSans: readonly string[]): string {
   const desired = findClusterConfiguration(config);
   const [conflict] = checkImmutableSettings(stored, desired);
   if (conflict !== undefined) throw refused(conflict.message, { fix: conflict.fix });
-  return mergeSettings(stored, desired, droppedSans);
+  return mergeSettings(stored, desired, leftoverSans);
 }

@@ -39,10 +39,11 @@ export async function readDesiredConfig(
   const printed = output.text.split(/^---\n/m).find((document) => /^kind: KubeProxyConfiguration$/m.test(document));
   const defaults = printed === undefined ? undefined : mergeConfigFields(printed, { clusterCIDR: podSubnet });
   const entries = listFieldEntries(fields);
-  const dropped = withoutEntries(recorded, entries);
+  const leftovers = withoutEntries(recorded, entries);
   return {
-    plan: (current) => planConfig({ current, defaults, dropped: dropped.map(({ name }) => name), repairDrift }, fields),
+    plan: (current) =>
+      planConfig({ current, defaults, leftovers: leftovers.map(({ name }) => name), repairDrift }, fields),
     before: [record.add(entries), output.cached],
-    after: defaults !== undefined && record.drop(dropped),
+    after: defaults !== undefined && record.drop(leftovers),
   };
 }

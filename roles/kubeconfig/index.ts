@@ -4,7 +4,7 @@ import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
 import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields } from '../../lib/index.ts';
-import { recordedUsers, removeDroppedUsers } from './dropped.ts';
+import { recordedUsers, removeLeftoverUsers } from './leftovers.ts';
 
 export const kubeconfigSettings = z.strictObject({
   users: z
@@ -28,6 +28,6 @@ export const kubeconfig = defineRole({
       undoDropped !== undefined && recordedUsers(users),
       ...users.map((user) => userKubeconfig(user)),
     );
-    if (undoDropped !== undefined) await removeDroppedUsers(context, users);
+    if (undoDropped !== undefined) await removeLeftoverUsers(context, users);
   },
 });

@@ -35,7 +35,7 @@ export async function storeSharedFields(context: Context, vars: Settings): Promi
     cluster && readKubeletDefaults(context, cluster),
   ]);
   const entries = listFieldEntries(fields);
-  const dropped = withoutEntries(recorded, entries);
+  const leftovers = withoutEntries(recorded, entries);
   if (cluster !== undefined) await context.ensure(record.add(entries));
   if (!isActing) return;
 
@@ -46,7 +46,7 @@ export async function storeSharedFields(context: Context, vars: Settings): Promi
   const input = {
     current: isReadable ? removeConfigFields(current, Object.fromEntries(unshared)) : current,
     defaults: defaults && removeConfigFields(defaults.text, hostFacts),
-    dropped: dropped.map(({ name }) => name),
+    leftovers: leftovers.map(({ name }) => name),
     repairDrift,
   };
   const { text, drift } = planConfig(input, fields, isHarmlessField);
@@ -55,7 +55,7 @@ export async function storeSharedFields(context: Context, vars: Settings): Promi
   const isChanged = text !== current && !(isReadable && isSameStoredConfig(text, current));
   await context.ensure(
     isChanged && [hasDrift && repairDrift === true && keptCopy('kubelet-config', current), storedConfig(text, api)],
-    defaults && record.drop(dropped),
+    defaults && record.drop(leftovers),
   );
 }
 

@@ -9,9 +9,9 @@ import type { ClusterVars } from '../../vars.ts';
 import { chooseControlPlaneTaint } from '../nodes/index.ts';
 import { checkAddons } from './check.ts';
 import { type AddonEntry, assignStages, isAbsent, listAddons, orderAddons } from './entries.ts';
+import { leftoverAddonsStep } from './leftovers.ts';
 import type { AddonStage } from './settings.ts';
 import { addonRemovalStep, addonStep, addonVerifyStep } from './step.ts';
-import { unlistedAddonsStep } from './unlisted.ts';
 
 export interface AddonSteps {
   /** Remove the add-ons with `state: absent`, and then install the others in order. */
@@ -36,12 +36,12 @@ export function addonSteps(
 ): AddonSteps {
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
-  const unlisted = unlistedAddonsStep(isSelected);
+  const leftovers = leftoverAddonsStep(isSelected);
   if (vars === undefined || builtInVars(vars).addons === undefined)
     return {
       install: [],
       stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] },
-      verify: [unlisted],
+      verify: [leftovers],
     };
   const { ordered } = orderAddons(listAddons(vars));
   const present = ordered.filter((entry) => !isAbsent(entry));
@@ -67,7 +67,7 @@ export function addonSteps(
       afterNetworkReady: [...removals, ...build(inStage('afterNetworkReady'), installing)],
     },
     verify: [
-      unlisted,
+      leftovers,
       ...build(present, ({ name, settings }) =>
         addonVerifyStep(name, settings, getWaitSeconds(vars.verify, options.standalone), selected, options.standalone),
       ),

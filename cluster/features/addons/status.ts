@@ -7,7 +7,7 @@ import { createFinding, type Finding, type Status } from '../../core/status.ts';
 import type { ClusterHost } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { type AddonEntry, isAbsent, listAddons } from './entries.ts';
-import { unlistedFix, unlistedProblem } from './unlisted.ts';
+import { leftoverFix, leftoverProblem } from './leftovers.ts';
 
 type Certificate = AddonHealth['certificates'][number] & { readonly days: number };
 
@@ -75,7 +75,7 @@ function healthFindings({ name, entry, record, health }: AddonState): readonly F
   const finding = (severity: Finding['severity'], text: string, fix: string): Finding =>
     createFinding(severity, 'addon', `add-on ${name} ${text}`, { fix });
   const site = `npx konverge site --tags ${name}`;
-  if (entry === undefined) return [finding('note', unlistedProblem, unlistedFix(name))];
+  if (entry === undefined) return [finding('note', leftoverProblem, leftoverFix(name))];
   if (health === undefined) return record === undefined ? [] : [finding('warning', 'has not been removed yet', site)];
   return [
     ...health.broken.map((text) => finding('error', text, site)),

@@ -1,4 +1,4 @@
-// Names what has stayed on a host after its var has gone. It removes nothing.
+// Reports leftovers: what has stayed on a host after it was removed from the vars. It removes nothing.
 
 import { z } from 'zod';
 import { type Context, defineRole, type HostSet, lines, type Step, sh } from '../../../lib/index.ts';
@@ -24,12 +24,12 @@ const leftovers = defineRole({
     await context.ensure(record.add(wanted));
     const [recorded, derived] = await Promise.all([record.read(context), findExisting(context, unwanted)]);
     // An unknown type comes from a later release.
-    const dropped = withoutEntries(recorded, [...wanted, ...needed]).filter(({ type }) => getOwn(leftoverKinds, type));
-    const candidates = dropped.filter(({ type }) => !replacedTypes.includes(type));
-    const kept = await findExisting(context, candidates);
-    for (const { type, name } of [...derived, ...kept])
+    const removed = withoutEntries(recorded, [...wanted, ...needed]).filter(({ type }) => getOwn(leftoverKinds, type));
+    const candidates = removed.filter(({ type }) => !replacedTypes.includes(type));
+    const remaining = await findExisting(context, candidates);
+    for (const { type, name } of [...derived, ...remaining])
       context.note(leftoverKinds[type]?.describe(name) ?? name, { id: `${type}-kept` });
-    if (kept.length < dropped.length) await context.ensure(record.drop(withoutEntries(dropped, kept)));
+    if (remaining.length < removed.length) await context.ensure(record.drop(withoutEntries(removed, remaining)));
   },
 });
 
@@ -79,7 +79,7 @@ const installingRoles = [
 
 /**
  * Returns the step that records the packages, images and programs of the vars, and gives a note for each one that has
- * stayed after its var has gone. Run it on all hosts, before the roles that install them.
+ * stayed after it was removed from the vars. Run it on all hosts, before the roles that install them.
  */
 export const leftoversStep = ({ hosts: [first] }: HostSet<ClusterVars>): Step<ClusterVars> =>
   leftovers.for((host: ClusterHost) => buildVars(host, first)).tagged(...installingRoles);

@@ -1,4 +1,4 @@
-// What stays on a host after its var has gone, because it has data or dependants, or because the vars say to leave it.
+// What stays on a host after it was removed from the vars, because it has data or dependants, or because the vars say to leave it.
 
 import { scheduledBackupDir } from '../../../kube/backup/timer.ts';
 import { hasReceipt } from '../../../kube/downloads/release.ts';
@@ -51,7 +51,7 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     needed: (host, first) => [...packages.debian, ...packages.rhel, ...getRequirements(host, first).packages],
     exists: (name) => sh`dpkg-query -s ${name} | grep -q '^Status: .* installed$' || rpm -q ${name}`,
     describe: (name) =>
-      `${name} has left packages.extra, but is still installed; if nothing needs it, remove it with apt or dnf`,
+      `${name} was removed from packages.extra, but is still installed; if nothing needs it, remove it with apt or dnf`,
   },
   module: {
     wanted: (host, first) => buildKernelConfig(host, first).modules.map((name) => name.replaceAll('-', '_')),
@@ -65,7 +65,7 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     // Without an answer, the image stays in the record.
     exists: (name) => sh`! found=$(timeout 10 ctr -n k8s.io images ls -q) || echo "$found" | grep -qxF ${name}`,
     describe: (name) =>
-      `${name} has left images.extra, but is still on the host; to remove it, run \`crictl rmi ${name}\``,
+      `${name} was removed from images.extra, but is still on the host; to remove it, run \`crictl rmi ${name}\``,
   },
   program: {
     wanted: (host) => [
@@ -80,7 +80,8 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     wanted: (host) => onlyIf(isNode(host), ...(host.vars.cniPlugins.plugins ?? [])),
     needed: ({ vars }) => vars.cniPlugins.plugins ?? listReleasePlugins(vars.versions.cniPlugins),
     exists: (name) => sh`[ -e ${`/opt/cni/bin/${name}`} ]`,
-    describe: (name) => `${name} has left cniPlugins.plugins; if no network needs it, delete /opt/cni/bin/${name}`,
+    describe: (name) =>
+      `${name} was removed from cniPlugins.plugins; if no network needs it, delete /opt/cni/bin/${name}`,
   },
   timezone: {
     wanted: ({ vars }) => onlyIf(!['unchanged', 'UTC'].includes(vars.timezone), vars.timezone),

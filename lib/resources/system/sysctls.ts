@@ -60,14 +60,14 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
     probe,
     async apply(host, state, prior) {
       const outcome = await resource.apply(host, state, prior);
-      const dropped = listPersistedKeys(state).filter((key) => !state.live.has(key));
-      if (dropped.length > 0) host.note?.(describeDropped(name, dropped), 'sysctl-kept');
+      const leftovers = listPersistedKeys(state).filter((key) => !state.live.has(key));
+      if (leftovers.length > 0) host.note?.(describeLeftovers(name, leftovers), 'sysctl-kept');
       return outcome;
     },
   };
 }
 
-const describeDropped = (name: string, keys: readonly string[]): string =>
+const describeLeftovers = (name: string, keys: readonly string[]): string =>
   `${name} no longer sets ${keys.join(', ')}, but the kernel keeps the current value until the next boot; to change it now, declare the value that you want`;
 
 function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | undefined): readonly string[] {

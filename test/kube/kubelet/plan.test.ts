@@ -10,7 +10,7 @@ import { systemdResolvConf } from '../../../kube/kubelet/resolver.ts';
 describe('config.yaml', () => {
   const defaults = 'authorization:\n  mode: Webhook\nmemorySwap: {}\nsyncFrequency: 0s\n';
   const plan = (current: string, repairDrift = false, hasResolver = true) =>
-    planKubeletConfig({ current, defaults, dropped: [], repairDrift }, {}, hasResolver);
+    planKubeletConfig({ current, defaults, leftovers: [], repairDrift }, {}, hasResolver);
 
   test('after any two sets of vars, it has only the second and a manual edit', () => {
     const fields = fc.record(
@@ -30,9 +30,9 @@ describe('config.yaml', () => {
     const edited = `${defaults}podPidsLimit: 7\n`;
     const property = fc.property(fields, fields, (first, second) => {
       const [before = [], after = []] = [first, second].map((set) => listFieldEntries(set).map(({ name }) => name));
-      const dropped = before.filter((name) => !after.includes(name));
+      const leftovers = before.filter((name) => !after.includes(name));
       const { text, drift } = planKubeletConfig(
-        { current: mergeConfigFields(edited, first), defaults, dropped },
+        { current: mergeConfigFields(edited, first), defaults, leftovers },
         second,
         true,
       );
@@ -71,14 +71,14 @@ describe('kubeadm-flags.env', () => {
   const line = (more = '') => `KUBELET_KUBEADM_ARGS="--node-ip=10.0.0.1${more}"\n`;
   const defaults = line();
   const plan = (current: string, repairDrift = false) =>
-    planKubeletFlags({ current, defaults, dropped: [], repairDrift }, {}, 'a');
+    planKubeletFlags({ current, defaults, leftovers: [], repairDrift }, {}, 'a');
 
-  test('any flags can be set, read and dropped', () => {
+  test('any flags can be set, read and removed', () => {
     const flags = fc.dictionary(fc.constantFrom('v', 'node-ip', 'node-labels'), fc.stringMatching(/^[\w=,<$&-]*$/));
     const property = fc.property(flags, (set) => {
-      const { text } = planKubeletFlags({ current: defaults, defaults, dropped: [] }, set, 'a');
+      const { text } = planKubeletFlags({ current: defaults, defaults, leftovers: [] }, set, 'a');
       expect(Object.fromEntries(parseFlagsFile(text)?.values ?? [])).toEqual({ 'node-ip': '10.0.0.1', ...set });
-      expect(planKubeletFlags({ current: text, defaults, dropped: Object.keys(set) }, {}, 'a')).toEqual({
+      expect(planKubeletFlags({ current: text, defaults, leftovers: Object.keys(set) }, {}, 'a')).toEqual({
         text: defaults,
         drift: [],
       });

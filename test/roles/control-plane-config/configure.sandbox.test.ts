@@ -4,7 +4,7 @@ import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/test
 import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { adminPaths } from '../../../kube/endpoint/backend-state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
-import { findDroppedNames, listedNames, toEntries } from '../../../roles/control-plane-config/certificate-names.ts';
+import { findLeftoverNames, listedNames, toEntries } from '../../../roles/control-plane-config/certificate-names.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 import {
@@ -131,10 +131,10 @@ test('enables a backend that is still drained after an interrupted restart', asy
   expect((await runRole({ drained: true })).said()).toContainEqual(expect.stringContaining('enable haproxy backend'));
 });
 
-test('a recorded name that leaves the vars is dropped, and an unknown domain name only with repairDrift', () => {
+test('a recorded name that was removed from the vars is a leftover, and an unknown domain name only with repairDrift', () => {
   const notes: string[] = [];
   const find = (recorded: string[], repairDrift = false) =>
-    findDroppedNames({ note: (text) => void notes.push(text) }, clusterSettings({ repairDrift }), {
+    findLeftoverNames({ note: (text) => void notes.push(text) }, clusterSettings({ repairDrift }), {
       certificate,
       wanted: ['mn01', 'fd00::1'],
       recorded: toEntries(recorded),

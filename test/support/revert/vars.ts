@@ -43,7 +43,7 @@ const hostBatch: Section = {
     'cluster.nodeNetwork': undone(network.subnet, { with: { firewall: 'rules' } }),
     // update-ca-certificates leaves a link without a target.
     trustedCAs: undone(certificate, { inert: /^file \/etc\/ssl\/certs\/konverge\.pem mode 777 / }),
-    'packages.extra': kept(['ipvsadm'], 'has left packages.extra', {
+    'packages.extra': kept(['ipvsadm'], 'was removed from packages.extra', {
       stays: /ipvsadm|libnl|^package libpopt/,
     }),
     timezone: undone('Asia/Tokyo'),
@@ -84,7 +84,7 @@ const hostBatch: Section = {
       fall: 30,
       rise: 2,
     }),
-    'images.extra': kept([busyboxImage], 'has left images.extra', { stays: /^image .*busybox/ }),
+    'images.extra': kept([busyboxImage], 'was removed from images.extra', { stays: /^image .*busybox/ }),
     staticPods: undone({ 'one.yaml': pod('one'), 'two.yaml': pod('two') }, { edited: { 'renamed.yaml': pod('two') } }),
     'node.labels': undoneMap('a'),
     'node.annotations': undoneMap('a'),

@@ -29,7 +29,7 @@ const cases: Record<string, Case> = {
   'extra-package': {
     set: { packages: { extra: ['htop', 'curl'] } },
     file: ['/etc/dpkg-query.out', 'Status: install ok installed\n'],
-    note: 'htop has left',
+    note: 'htop was removed from',
   },
   module: {
     set: { kernelModules: ['dm-crypt'] },
@@ -51,7 +51,7 @@ const cases: Record<string, Case> = {
     set: { cniPlugins: { plugins: ['loopback', 'vlan'] } },
     reverted: { cniPlugins: { plugins: ['loopback'] } },
     file: ['/opt/cni/bin/vlan', ''],
-    note: 'vlan has left',
+    note: 'vlan was removed from',
   },
   timezone: {
     set: { timezone: 'Asia/Tokyo' },

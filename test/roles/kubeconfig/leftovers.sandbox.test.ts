@@ -19,7 +19,7 @@ async function createHost() {
   return { box, shell, run };
 }
 
-test('a dropped user loses each copy, also from before a renewal, and keeps other kubeconfigs', async () => {
+test('a removed user loses each copy, also from before a renewal, and keeps other kubeconfigs', async () => {
   const { box, shell, run } = await createHost();
   await run(['ada', 'bob']);
   await shell(sh`runuser -u ada -- sh -c 'echo other >/var/lib/homes/ada/.kube/config.20200101T000000Z~'`);

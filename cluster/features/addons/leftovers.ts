@@ -6,23 +6,23 @@ import { type ClusterHost, isControlPlane } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { listAddons } from './entries.ts';
 
-export const unlistedProblem = 'is installed, but the vars do not list it';
-export const unlistedFix = (name: string): string => `list it, or set addons.${name}.state: absent`;
+export const leftoverProblem = 'is installed, but the vars do not list it';
+export const leftoverFix = (name: string): string => `list it, or set addons.${name}.state: absent`;
 
-const unlistedVars = z.strictObject({ apiPort: z.int(), listed: z.array(z.string()) });
+const leftoverVars = z.strictObject({ apiPort: z.int(), listed: z.array(z.string()) });
 
-/** Returns the step that notes each add-on which has left the vars. Records that it cannot read do not fail the run. */
-export function unlistedAddonsStep(isSelected: (host: string) => boolean = () => true): Step<ClusterVars> {
+/** Returns the step that notes each add-on that was removed from the vars. Unreadable records do not fail the run. */
+export function leftoverAddonsStep(isSelected: (host: string) => boolean = () => true): Step<ClusterVars> {
   const role = defineRole({
     name: 'unlisted-addons',
-    vars: unlistedVars,
+    vars: leftoverVars,
     async run(context, { apiPort, listed }) {
       const acting = await actingNode(context, 'controlPlane', { isSelected, healthyOn: apiPort });
       if (acting?.host.name !== context.host.name) return;
       try {
         for (const [name, record] of await context.read(addonRecordsProbe)) {
           if (record.listed === true && !listed.includes(name))
-            context.note(`add-on ${name} ${unlistedProblem}; ${unlistedFix(name)}`, { id: 'addon-kept' });
+            context.note(`add-on ${name} ${leftoverProblem}; ${leftoverFix(name)}`, { id: 'addon-kept' });
         }
       } catch (error) {
         if (!(error instanceof KonvergeError) || !['ProbeFailed', 'Refused'].includes(error.code)) throw error;

@@ -1,4 +1,4 @@
-// Takes the admin kubeconfig away from the users that have left the vars.
+// Takes the admin kubeconfig away from the users that were removed from the vars.
 
 import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import { adminConf } from '../../kube/paths.ts';
@@ -34,10 +34,10 @@ done`,
   );
 
 /** kubeadm tells its users to copy admin.conf, so only the record proves that a copy is konverge's. */
-export async function removeDroppedUsers(context: Context, users: readonly string[]): Promise<void> {
+export async function removeLeftoverUsers(context: Context, users: readonly string[]): Promise<void> {
   const [recorded, found] = await Promise.all([record.read(context), context.read(adminUsersProbe(users, []))]);
-  const dropped = withoutEntries(recorded, toEntries(users)).map(({ name }) => name);
-  for (const user of dropped.length === 0 ? found : await removeCopies(context, users, dropped)) {
+  const leftovers = withoutEntries(recorded, toEntries(users)).map(({ name }) => name);
+  for (const user of leftovers.length === 0 ? found : await removeCopies(context, users, leftovers)) {
     context.note(
       `~${user}/.kube/config grants cluster-admin access, but kubeconfig.users does not list ${user}; list the user, or delete the file`,
       { id: 'kubeconfig-kept' },
@@ -45,14 +45,14 @@ export async function removeDroppedUsers(context: Context, users: readonly strin
   }
 }
 
-/** Returns the unlisted users that still have access, for example through a copy that they have edited. */
+/** Returns the users outside `users` that still have access, for example through a copy that they have edited. */
 async function removeCopies(
   { check, ensure, note, read }: Context,
   users: readonly string[],
-  dropped: readonly string[],
+  leftovers: readonly string[],
 ): Promise<readonly string[]> {
-  const [outcomes] = await ensure(dropped.map((user) => userKubeconfigAbsent(user)));
-  const removed = dropped.filter((_, i) => outcomes[i]?.status !== 'ok');
+  const [outcomes] = await ensure(leftovers.map((user) => userKubeconfigAbsent(user)));
+  const removed = leftovers.filter((_, i) => outcomes[i]?.status !== 'ok');
   for (const user of removed) {
     note(
       `a copy that ${user} has made of ~/.kube/config is valid until it expires, or you run npx konverge rotate-ca`,
@@ -61,7 +61,9 @@ async function removeCopies(
       },
     );
   }
-  const remaining = (await read(adminUsersProbe(users, dropped))).filter((user) => !(check && removed.includes(user)));
-  await ensure(record.drop(toEntries(dropped.filter((user) => !remaining.includes(user)))));
+  const remaining = (await read(adminUsersProbe(users, leftovers))).filter(
+    (user) => !(check && removed.includes(user)),
+  );
+  await ensure(record.drop(toEntries(leftovers.filter((user) => !remaining.includes(user)))));
   return remaining;
 }

@@ -109,11 +109,17 @@ function planJoin(state: JoinState, member: EtcdMember | undefined): JoinDecisio
   return { steps, why: describeJoinReason(state, member, isClean) };
 }
 
+const notJoined = 'the host has not joined the cluster yet';
+
+/** Whether the host is new. The other reasons are in the past tense, so that they stay true after the steps. */
+export const isFirstJoin = (decision: JoinDecision): boolean =>
+  decision.refuse === undefined && decision.why === notJoined;
+
 function describeJoinReason(state: JoinState, member: EtcdMember | undefined, isClean: boolean): string {
   if (!isClean) return 'a previous join or reset was interrupted';
   if (state.node !== undefined) return 'the host was rebuilt under the name of an existing Node';
-  if (member !== undefined) return `etcd still lists ${describeMember(member)}, but the host has no kubeadm files`;
-  return 'the host has not joined the cluster yet';
+  if (member !== undefined) return `etcd still listed ${describeMember(member)}, but the host had no kubeadm files`;
+  return notJoined;
 }
 
 /** Plans for a host that has all of kubeadm's files. */
@@ -128,18 +134,18 @@ function planRepair(state: JoinState, member: EtcdMember | undefined): JoinDecis
   const reasons: string[] = [];
   if (state.node === undefined || state.kubelet === 'stopped') {
     steps.push('restart-kubelet');
-    reasons.push(state.node === undefined ? 'its Node object was deleted' : 'its kubelet is not running');
+    reasons.push(state.node === undefined ? 'its Node object was deleted' : 'its kubelet was not running');
   }
   if (member?.learner === true) {
     steps.push('promote-member');
-    reasons.push('its etcd member is still a learner');
+    reasons.push('its etcd member was still a learner');
   } else if (member?.name === '') {
     steps.push('await-member');
-    reasons.push('its etcd member has not started yet');
+    reasons.push('its etcd member had not started');
   }
   if (isControlPlane && state.node?.controlPlane !== true) {
     steps.push('mark');
-    reasons.push('its Node lacks the control-plane label');
+    reasons.push('its Node lacked the control-plane label');
   }
   if (state.node?.lease !== undefined) {
     steps.push('end-cordon');

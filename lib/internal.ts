@@ -54,7 +54,7 @@ export {
   publicUrl,
   type RemoteChart,
 } from './core/pins.ts';
-export { pause, pollUntil, secondsOn } from './core/poll-until.ts';
+export { type PollReport, pause, pollUntil, secondsOn } from './core/poll-until.ts';
 export { getInventoryFolder, getPins } from './core/project.ts';
 export { listSelectedHosts, runState } from './core/run.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
@@ -114,6 +114,7 @@ export {
   updatesInstalled,
 } from './resources/packages/updates.ts';
 export { planned } from './resources/planned.ts';
+export { describeUncheckedSources, uncheckedSourcesId } from './resources/provisional-notes.ts';
 export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';
 export type { RecordEntry } from './resources/records/store.ts';

@@ -10,6 +10,8 @@ export interface Activity {
   readonly host: string;
   readonly role?: string;
   readonly what: string;
+  /** Whether `what` is a clause, such as `etcd is healthy`. */
+  readonly isCondition?: boolean;
 }
 
 /** Starts an activity, and returns the function that ends it and all that the host has started since. */
@@ -31,7 +33,7 @@ export interface WaitReporter {
 
 interface Running extends Activity {
   readonly startedAt: number;
-  line?: string;
+  line?: string | undefined;
 }
 
 interface BusyHost {
@@ -47,20 +49,22 @@ const tickMs = 2000;
 /** Emits `waiting` for each host that has been busy for 30 seconds without a change or an earlier report. */
 export function createWaitReporter(emit: Emit): WaitReporter {
   const hosts = new Map<string, BusyHost>();
+
   const report = (): void => {
     const now = performance.now();
     const due = [...hosts.values()].filter(({ quietSince }) => now - quietSince >= quietMs);
     for (const host of due) host.quietSince = now;
-    const current = due
-      .flatMap(({ activities }) => activities.slice(-1))
-      .map((activity) => ({ ...activity, line: activity.line ?? pendingByHost().get(activity.host) }));
+
+    const current = due.flatMap(({ activities }) => activities.slice(-1)).map(withPendingPoll);
     for (const group of groupBy(current, ({ role, what, line }) => JSON.stringify([role, what, line])).values()) {
-      const [{ role, what, line, startedAt }] = group;
+      const [{ role, what, isCondition, line, startedAt }] = group;
       const names = group.flatMap(({ host }) => (host === '' ? [] : [host]));
-      emit({ type: 'waiting', hosts: names, what, ...omitUndefined({ role, line }), ms: now - startedAt });
+      const details = omitUndefined({ role, isCondition: isCondition || undefined, line });
+      emit({ type: 'waiting', hosts: names, what, ...details, ms: now - startedAt });
     }
   };
   const timer = setInterval(report, tickMs).unref();
+
   return {
     start(activity) {
       const running = { ...activity, startedAt: performance.now() };
@@ -76,9 +80,17 @@ export function createWaitReporter(emit: Emit): WaitReporter {
       const host = 'host' in event ? hosts.get(event.host) : undefined;
       const current = host?.activities.at(-1);
       if (host === undefined || current === undefined) return;
+
       if (event.type === 'output' && event.line.trim() !== '') current.line = event.line;
       if (event.type === 'resource' && event.status === 'changed') host.quietSince = performance.now();
     },
     stop: () => clearInterval(timer),
   };
+}
+
+/** Adds what a wait on the controller has said about itself. */
+function withPendingPoll(activity: Running): Running {
+  const { until, missing } = pendingByHost().get(activity.host) ?? {};
+  const condition = until === undefined ? {} : { what: until, isCondition: true };
+  return { ...activity, ...condition, line: activity.line ?? missing };
 }

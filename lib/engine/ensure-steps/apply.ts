@@ -7,7 +7,16 @@ import { during } from '../waiting.ts';
 import { createWriter, type LostCommand } from '../writer.ts';
 import { selectCandidates } from './batch-selection.ts';
 import { sendBatch } from './batch-writes.ts';
-import { type EnsureCall, type Item, itemsFrom, priorAfter, resourcesOf, runAccess, unchanged } from './call.ts';
+import {
+  type EnsureCall,
+  type Item,
+  itemsFrom,
+  priorAfter,
+  resourcesOf,
+  runAccess,
+  startWait,
+  unchanged,
+} from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';
 import { assertNoFailure, outcomeWithoutValue, reportUnknownResult } from './lost-command.ts';
 import { reprobe, selectToReprobe, setStates } from './probe.ts';
@@ -33,9 +42,11 @@ export async function applyAndReprobe(call: EnsureCall, item: Item): Promise<App
   await item.rollback?.beforeApply(item);
   if (notifies(call, item)) await notifyHandlers(call, item.resource);
   const apply = (): Promise<Applied> => sendBatch(call, item).then(() => applyOrReplay(call, item));
-  // The id of a wait names its condition.
-  const what = effectOf(item.resource) === 'wait' ? item.resource.id : resourceTitle(item.resource);
-  return during(context.startActivity?.(what), apply).finally(() => context.afterApply());
+  const end =
+    effectOf(item.resource) === 'wait'
+      ? startWait(context, item.resource)
+      : context.startActivity?.(resourceTitle(item.resource));
+  return during(end, apply).finally(() => context.afterApply());
 }
 
 async function assertAllowed({ context, prior }: EnsureCall, item: Item): Promise<void> {
@@ -59,16 +70,19 @@ async function applyWithRetry(
   const { resource, state } = item;
   const probed = resourcesOf(toReprobe);
   for (const later of itemsFrom(call, item)) later.isOutdated = true;
+
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const session = item.sent?.replay ?? context.session;
   const prelude = item.rollback?.guard(stamp) ?? stamp;
   const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), prelude);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   Object.assign(writer, runAccess(context, item));
+
   try {
     const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
     setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
     const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
+
     // The loss may have ended one of a script's programs, without an effect on its exit code.
     const lost = writer.lostCommand();
     const mayRepeat = !isRetry && lost?.code === 0 && !lost.runsOnce;
@@ -79,12 +93,14 @@ async function applyWithRetry(
     if (error.code !== 'ConnectionLost' || writer.lostCommand()?.isUnresolved === true || isRetry) {
       throw error.details.touched === undefined ? error.with({ touched: writer.hasWritten() }) : error;
     }
+
     setStates(toReprobe, await reprobe(context, probed));
     const outcome = concludeAfterLoss(call, item, writer.lostCommand(), error);
     if (outcome !== undefined) return { outcome, output: '' };
   } finally {
     for (const text of writer.notes()) context.note?.(text);
   }
+
   return applyWithRetry(call, item, toReprobe, true);
 }
 

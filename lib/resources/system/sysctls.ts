@@ -60,14 +60,14 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
     probe,
     async apply(host, state, prior) {
       const outcome = await resource.apply(host, state, prior);
-      const dropped = listPersistedKeys(state).filter((key) => !state.live.has(key));
-      if (dropped.length > 0) host.note?.(describeDropped(name, dropped), 'sysctl-kept');
+      const leftovers = listPersistedKeys(state).filter((key) => !state.live.has(key));
+      if (leftovers.length > 0) host.note?.(describeLeftovers(name, leftovers), 'sysctl-kept');
       return outcome;
     },
   };
 }
 
-const describeDropped = (name: string, keys: readonly string[]): string =>
+const describeLeftovers = (name: string, keys: readonly string[]): string =>
   `${name} no longer sets ${keys.join(', ')}, but the kernel keeps the current value until the next boot; to change it now, declare the value that you want`;
 
 function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | undefined): readonly string[] {
@@ -83,8 +83,10 @@ function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | unde
 export function sysctlsWithoutOverrideNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
+
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
+
   return {
     ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),
     id: name,

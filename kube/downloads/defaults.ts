@@ -26,7 +26,7 @@ export const catalogueShape = {
 /** The keys that a role's complete vars lack, for `omit`. */
 export const catalogueKeys = { kubernetes: true, mirror: true, checksums: true } as const;
 
-type CatalogueOptions = z.output<z.ZodObject<typeof catalogueShape>>;
+export type CatalogueOptions = z.output<z.ZodObject<typeof catalogueShape>>;
 
 /** Returns the transform of a role's schema, in which `complete` fills in the omitted vars. Its errors become issues. */
 export const fromCatalogue =

@@ -1,15 +1,14 @@
 // Chooses the version of a component that the operator has not set. See docs/compatibility.md.
 
-import { hash } from 'node:crypto';
-import type { AnyResource, Context, HostHandle, Resource } from '../../lib/index.ts';
+import type { Context, HostHandle } from '../../lib/index.ts';
 import { compareVersions, getPins } from '../../lib/internal.ts';
-import type { ArchiveState } from '../../lib/resources/files/archive.ts';
 import { shareReads } from '../api/shared-reads.ts';
 import { listOtherHosts, queryHosts } from '../query-hosts.ts';
 import { defaultHelmVersion, formerDefaults, knownChecksums } from '../releases/index.ts';
 import { readBundleIndex } from './bundle-index.ts';
 import { askVersion, type Component, type Installation, readInstallation } from './installed-release.ts';
 import { getBundleUrl } from './mirrors.ts';
+import { noDownload } from './no-download.ts';
 import type { SourceVars } from './sources.ts';
 
 /**
@@ -24,27 +23,6 @@ export interface Choice {
   readonly origin: 'default' | 'bundle' | 'installed';
   /** The entry that `checksums` needs for a release that only the host knows. */
   readonly checksums?: SourceVars['checksums'];
-}
-
-/**
- * Stands for the checksum of a kept program that came from no known download. There is nothing to fetch for it. It must
- * differ from every placeholder that a user may write, such as zeros.
- */
-export const noDownload = hash('sha256', 'konverge: no download');
-
-/** Returns the resource that installs `source`, or for `noDownload` one that leaves the programs as they are. */
-export function unlessKept({ sha256 }: { readonly sha256: string }, install: Resource<ArchiveState>): AnyResource {
-  if (sha256 !== noDownload) return install;
-  const { kind, id, evidence } = install;
-  const notes = ({ files }: ArchiveState): readonly string[] =>
-    (evidence?.paths ?? [])
-      .filter((path) => !files.has(path))
-      .map(
-        (path) =>
-          `${path} is missing, and the kept ${id} is from no known download; set its version to install it again`,
-      );
-  const probe = { ...install.probe, notes, noteId: () => 'kept-release-incomplete' };
-  return { kind, id, probe, diff: () => [], apply: () => Promise.resolve(), evidence: { paths: [], digest: '' } };
 }
 
 export const defaultVersion = (key: Component['key'], { versions }: SourceVars): string =>
@@ -65,18 +43,35 @@ export async function chooseVersion(
   keep: Keep,
 ): Promise<Choice> {
   const { key } = component;
-  const fallback: Choice = { key, version: defaultVersion(key, vars), origin: 'default' };
+  const defaultChoice: Choice = { key, version: defaultVersion(key, vars), origin: 'default' };
+
   const found = await findInstallation(context, component, vars);
   const installed = found && (await identify(found.host, component, found.installation, vars));
-  if (installed?.version === fallback.version) return fallback;
-  const keepsOlder = (version: string): boolean =>
-    keep === 'former'
-      ? formerDefaults.get(`${component.releases[0]}-${fallback.version}`)?.includes(version) === true
-      : keep === 'installed' && found?.installation.isInCluster === true;
-  if (installed !== undefined && keepsOlder(installed.version)) return installed;
-  if (installed !== undefined && keep !== 'newer' && isNewer(installed, fallback)) return installed;
-  const available = (await findInBundle(context, component, vars)) ?? fallback;
+  if (installed?.version === defaultChoice.version) return defaultChoice;
+
+  const isInCluster = found?.installation.isInCluster === true;
+  if (installed !== undefined && staysInstalled(keep, { component, installed, defaultChoice, isInCluster }))
+    return installed;
+
+  // Nothing is downgraded.
+  const available = (await findInBundle(context, component, vars)) ?? defaultChoice;
   return installed === undefined || isNewer(available, installed) ? available : installed;
+}
+
+interface Comparison {
+  readonly component: Component;
+  readonly installed: Choice;
+  readonly defaultChoice: Choice;
+  readonly isInCluster: boolean;
+}
+
+/** Whether the installed release stays, whichever releases the bundle has. */
+function staysInstalled(keep: Keep, { component, installed, defaultChoice, isInCluster }: Comparison): boolean {
+  if (keep === 'newer') return false;
+
+  const earlierDefaults = formerDefaults.get(`${component.releases[0]}-${defaultChoice.version}`) ?? [];
+  const mayBeOlder = keep === 'installed' ? isInCluster : earlierDefaults.includes(installed.version);
+  return mayBeOlder || isNewer(installed, defaultChoice);
 }
 
 type Versioned = Pick<Choice, 'version'>;
@@ -94,6 +89,7 @@ async function findInstallation(
   };
   const local = await readOn(context);
   if (local !== undefined || component.key !== 'calico') return local;
+
   // Any control-plane node may apply Calico, so a new one must get the manifest that the others have.
   const peers = listOtherHosts(context).filter(({ groups }) => groups.includes('controlPlane'));
   // In an upgrade, every worker asks too, before the manifest is replaced.
@@ -111,6 +107,8 @@ async function identify(
   vars: SourceVars,
 ): Promise<Choice | undefined> {
   if (sha256 === undefined && !isModified) return undefined;
+
+  // The checksum of the last download identifies a known release, unless the program has been replaced since.
   const { key } = component;
   const fallback = { version: defaultVersion(key, vars) };
   const known = listKnownReleases(component, vars);
@@ -118,14 +116,22 @@ async function identify(
   const match = matching.find(({ version }) => version === fallback.version) ?? matching[0];
   const recorded: Choice | undefined = match && { key, version: match.version, origin: 'installed' };
   if (recorded !== undefined && !isModified) return recorded;
+
+  // Otherwise, only the program can tell its version.
   const reported = await askVersion(host, component);
   if (reported === undefined) return recorded;
   const { name, version } = reported;
   const choice: Choice = { key, version, origin: 'installed' };
   const isKnown = known.some((release) => release.name === name && release.version === version);
+
   // An edited manifest is downloaded again.
   if (key === 'calico' && isKnown) return choice;
-  if ((isModified || isKnown) && !isNewer(reported, recorded ?? fallback)) return recorded;
+
+  // Files that differ from their download are drift, unless they are a newer release.
+  const differsFromDownload = isModified || isKnown;
+  if (differsFromDownload && !isNewer(reported, recorded ?? fallback)) return recorded;
+
+  // The vars need a checksum for this release, and only the host can have one.
   const sum = isModified || sha256 === undefined ? noDownload : sha256;
   return { ...choice, checksums: { [`${name}-${version}`]: key === 'calico' ? sum : { [host.facts.arch]: sum } } };
 }

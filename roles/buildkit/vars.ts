@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
-import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { releaseShape } from '../../kube/downloads/defaults.ts';
 import { undoDroppedShape } from '../../kube/host/dropped.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
@@ -28,11 +28,9 @@ export const input = z.strictObject({
   ...undoDroppedShape,
 });
 
+export type GivenVars = z.output<typeof input>;
+
 export const buildkitSettings = z.strictObject({
   enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
   namespace: input.shape.namespace,
 });
-
-export const buildkitVars = input
-  .omit(catalogueKeys)
-  .extend({ ...buildkitSettings.shape, version: input.shape.version.unwrap() });

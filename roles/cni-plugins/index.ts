@@ -1,11 +1,10 @@
 import { z } from 'zod';
-import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { chooseRelease, hasReceipt, releasePrograms, withRelease } from '../../kube/downloads/release.ts';
-import { downloadTools } from '../../kube/downloads/tools.ts';
+import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { hasReceipt, prepareRelease, withRelease } from '../../kube/downloads/release.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { artifact, defineRole, fields, sh, takeover } from '../../lib/index.ts';
+import { artifact, defineRole, fields, sh } from '../../lib/index.ts';
 import { leftoverConfigsProbe, leftoverNotes } from './leftovers.ts';
 
 const input = z.strictObject({
@@ -24,13 +23,18 @@ const isOwn = sh`${hasReceipt('cni-plugins')} || command -v kubelet >/dev/null`;
 
 const role = defineRole({
   name: 'cni-plugins',
-  vars: input.transform(fromCatalogue((vars, catalogue) => withRelease('cniPlugins', vars, catalogue))),
-  async run(context, given) {
-    const { facts, ensure, read, note } = context;
-    const vars = await chooseRelease('cni-plugins', context, given);
-    const members = vars.plugins ?? listReleasePlugins(vars.version);
-    const plugins = releasePrograms('cni-plugins', facts, vars, { members, dir: '/opt/cni/bin' });
-    await ensure(takeover('cni-plugins', { of: [plugins], allow: vars.takeOver, isOwn }), downloadTools(vars), plugins);
+  vars: withRelease('cniPlugins', input),
+  async run(context, vars) {
+    const { ensure, read, note } = context;
+    const release = await prepareRelease(context, vars, {
+      name: 'cni-plugins',
+      members: ({ plugins, version }) => plugins ?? listReleasePlugins(version),
+      dir: '/opt/cni/bin',
+      isOwn,
+    });
+
+    await ensure(release.install());
+
     for (const text of leftoverNotes(await read(leftoverConfigsProbe))) note(text);
   },
 });

@@ -1,8 +1,11 @@
-import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
-import { listAddressLogins, type Registry } from '../../kube/containerd/registries.ts';
+import { configPath, defaultContainerdRoot } from '../../kube/containerd/directories.ts';
+import { listAddressLogins, type Registry, resolveRegistries } from '../../kube/containerd/registries.ts';
+import { isFromArchive } from '../../kube/downloads/release.ts';
 import {
   type AnyResource,
   type Context,
+  type Facts,
+  file,
   precondition,
   type Resource,
   refused,
@@ -10,8 +13,9 @@ import {
   type Script,
   type Secret,
   sh,
+  sourceFor,
 } from '../../lib/index.ts';
-import { composedSecret, getAtPath, isAtLeast, memoize } from '../../lib/internal.ts';
+import { composedSecret, getAtPath, isAtLeast, memoize, startedAfter } from '../../lib/internal.ts';
 import { runcPath } from '../runc/index.ts';
 import {
   type ConfigVersion,
@@ -21,11 +25,23 @@ import {
   parseDump,
   plugins,
   registryFolder,
+  requiredSettings,
   type Setting,
 } from './config.ts';
 import { readDefaultRuntime } from './extra.ts';
 import { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from './toml.ts';
+import { findRootMount, unitName } from './unit.ts';
 import type { ContainerdVars } from './vars.ts';
+
+const containerdPath = '/usr/local/bin/containerd';
+
+/** Returns config.toml, which containerd validates before it is written. */
+export const configFile = (context: Context, vars: ContainerdVars): AnyResource =>
+  file(configPath, {
+    ...renderConfig(context, vars, resolveRegistries(vars)),
+    validate: (candidate) => sh`${containerdPath} --config ${candidate} config dump >/dev/null`,
+    backup: true,
+  });
 
 /** Before 2.1, containerd takes the login for a token service only from config.toml. That table ends with 2.3. */
 export const needsLoginsInConfig = (containerd: string): boolean => !isAtLeast(containerd, '2.1.0');
@@ -79,6 +95,29 @@ function cgroupDriverTables(extra: Table, version: ConfigVersion): readonly Tabl
   const isRuncShim = getAtPath(extra, [...path, 'runtime_type']) === 'io.containerd.runc.v2';
   return isRuncShim ? [tableWith([...path, 'options', 'SystemdCgroup'], true)] : [];
 }
+
+/** Refuses a configuration that, with its imports, lacks a setting that Kubernetes needs. */
+export function suitsKubernetes(facts: Facts, vars: ContainerdVars, config: AnyResource): AnyResource {
+  const mount = findRootMount(vars);
+  const required = [
+    ...requiredSettings(configVersion(vars.version) ?? 2, vars.sandboxImage),
+    ...(mount === undefined ? [] : [{ table: '', key: 'root', value: mount }]),
+  ];
+  return effectiveConfig(containerdPath, config, required, {
+    isVerified: alreadyVerified(vars),
+    isDesiredBinary: isFromArchive('containerd', sourceFor(facts, 'containerd', vars.source).sha256, containerdPath),
+  });
+}
+
+/**
+ * `containerd config dump` is the slowest probe on a host. It ran before containerd was last started, and its result
+ * holds while the binary and config.toml are unchanged and no other file contributes: `extra` can import files, and
+ * containerd 2 reads conf.d by default.
+ */
+const alreadyVerified = ({ extra }: ContainerdVars): Script =>
+  extra.trim() === ''
+    ? sh`[ ! -e /etc/containerd/conf.d ] && ${startedAfter(unitName, [containerdPath, configPath])}`
+    : sh`false`;
 
 const parseDumpCached = memoize(parseDump);
 

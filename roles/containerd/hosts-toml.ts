@@ -1,6 +1,14 @@
 import { posix } from 'node:path';
 import { proxyFile } from '../../kube/containerd/proxy.ts';
-import { type Endpoint, listAddressLogins, listEndpoints, type Registry } from '../../kube/containerd/registries.ts';
+import {
+  checkMirrorPaths,
+  type Endpoint,
+  listAddressLogins,
+  listEndpoints,
+  type Registry,
+  resolveRegistries,
+} from '../../kube/containerd/registries.ts';
+import type { ToolVars } from '../../kube/downloads/tools.ts';
 import {
   type AnyResource,
   type Context,
@@ -14,8 +22,9 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { registryFolder } from './config.ts';
+import type { ContainerdVars } from './vars.ts';
 
-/** The first line of a hosts.toml that is removed when its registry leaves the vars. */
+/** The first line of a hosts.toml that is deleted when its registry is removed from the vars. */
 const loginMarker = '# Contains a login: konverge removes this file when the vars no longer need it.';
 
 /** Returns a hosts.toml for each registry: https://github.com/containerd/containerd/blob/main/docs/hosts.md */
@@ -35,8 +44,15 @@ export const renderRegistries = (
       : { path, content: template('hosts.toml.ejs', data) };
   });
 
-export const registryFiles = (context: Context, registries: readonly Registry[]): readonly AnyResource[] =>
-  renderRegistries(context, registries).map(({ path, ...options }) => file(path, options));
+export const registryFiles = (context: Context, vars: ContainerdVars): readonly AnyResource[] =>
+  renderRegistries(context, resolveRegistries(vars)).map(({ path, ...options }) => file(path, options));
+
+/** A cluster gives this role its `source`, and reports these notes with the lines of its vars. */
+export function noteMirrorPaths({ note }: Context, { registries, installsTools }: ContainerdVars & ToolVars): void {
+  if (installsTools !== true) return;
+  for (const { message, fix } of Object.values(registries).flatMap(checkMirrorPaths))
+    note(`${message}; ${fix}`, { id: 'registry-mirror-path' });
+}
 
 /** Adds HTTP Basic credentials (RFC 7617). From 2.1 on, containerd also sends them to the registry's token service. */
 function withAuthorization(endpoint: Endpoint): Endpoint & { readonly authorization: Secret<string> | undefined } {

@@ -1,12 +1,11 @@
 import { z } from 'zod';
-import { catalogueKeys, fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
-import { chooseRelease, hasReceipt, releasePrograms, withSource } from '../../kube/downloads/release.ts';
-import { downloadTools } from '../../kube/downloads/tools.ts';
+import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { prepareRelease, withSource } from '../../kube/downloads/release.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { legacyCrictlVars } from '../../kube/kubeadm/deprecated-vars.ts';
 import { criSocket } from '../../kube/paths.ts';
 import { withDefaults } from '../../kube/with-defaults.ts';
-import { artifact, defineRole, file, takeover } from '../../lib/index.ts';
+import { artifact, defineRole, file } from '../../lib/index.ts';
 
 const input = z.strictObject({
   /** Seconds for one request. Default: 10. */
@@ -19,18 +18,15 @@ const input = z.strictObject({
 const role = defineRole({
   name: 'crictl',
   dir: import.meta.dirname,
-  vars: input.transform(fromCatalogue((vars, catalogue) => withSource('crictl', vars, catalogue))),
-  async run(context, { timeout, socket = criSocket, ...given }) {
-    const { facts, ensure, template } = context;
-    const vars = await chooseRelease('crictl', context, given);
-    const program = releasePrograms('crictl', facts, vars, { members: ['crictl'] });
+  vars: withSource('crictl', input),
+  async run(context, vars) {
+    const { ensure, template } = context;
+    const { timeout, socket = criSocket } = vars;
+
+    const release = await prepareRelease(context, vars, { name: 'crictl', members: ['crictl'] });
     const config = file('/etc/crictl.yaml', { content: template('crictl.yaml.ejs', { socket, timeout }) });
-    await ensure(
-      takeover('crictl', { of: [program, config], allow: vars.takeOver, isOwn: hasReceipt('crictl') }),
-      downloadTools(vars),
-      program,
-      config,
-    );
+
+    await ensure(release.install([config]), config);
   },
 });
 

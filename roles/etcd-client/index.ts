@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { z } from 'zod';
-import { releaseArchive } from '../../kube/downloads/release.ts';
+import { prepareRelease } from '../../kube/downloads/release.ts';
 import { etcdCaProbe, readCertificateToReplace } from '../../kube/etcd/external/certificate.ts';
 import { clientIdentity, issuedCertificate } from '../../kube/etcd/external/identities.ts';
 import { etcdKubeletDropInAbsent, hasOwnEtcdPrograms } from '../../kube/etcd/external/install.ts';
@@ -18,9 +18,8 @@ import {
   type HostHandle,
   pkg,
   refused,
-  sourceFor,
 } from '../../lib/index.ts';
-import { planned, problemIf, takeoverAtLevel } from '../../lib/internal.ts';
+import { planned, problemIf } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
 
@@ -55,23 +54,24 @@ export const etcdClient = defineRole({
 });
 
 async function run(context: Context, vars: EtcdClientVars): Promise<void> {
-  const { facts, host, ensure } = context;
-  const etcdctl = releaseArchive('/usr/local/bin', {
-    name: 'etcdctl',
-    strip: 1,
-    ...sourceFor(facts, 'etcd', vars.source),
-    members: { etcdctl: 'etcdctl' },
+  const { host, ensure } = context;
+  const etcdctl = await prepareRelease(context, vars, {
+    name: 'etcd-client',
+    members: ['etcdctl'],
+    archive: { name: 'etcdctl', strip: 1 },
+    showsVersion: false,
+    isOwn: hasOwnEtcdPrograms,
+    takeoverLevel: 3,
   });
-  // The etcd role already installs it on etcd hosts.
-  const needsEtcdctl = !host.groups.includes(vars.etcdGroup);
+  const openssl = pkg('openssl');
+
   await ensure(
-    needsEtcdctl &&
-      takeoverAtLevel(3, 'etcd-client', { of: [etcdctl], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
-    pkg('openssl'),
-    needsEtcdctl && etcdctl,
+    // The etcd role already installs etcdctl on etcd hosts.
+    host.groups.includes(vars.etcdGroup) ? openssl : etcdctl.install([], [openssl]),
     directory(dirname(vars.certFile), { mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );
+
   const identity = clientIdentity(vars);
   const signer = await findSigner(context, vars);
   if (signer === undefined) {
@@ -82,6 +82,7 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     );
     return;
   }
+
   const replace = await readCertificateToReplace(context, identity.files, vars.forceRenewal);
   const lifetime = { days: vars.certificateDays, renewBelow: cappedRenewBelow(vars), replace };
   await ensure(file(vars.caFile, { content: signer.pem }), issuedCertificate(identity, signer, lifetime));

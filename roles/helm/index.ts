@@ -1,8 +1,7 @@
 import { z } from 'zod';
-import { hasReceipt, releaseArchive } from '../../kube/downloads/release.ts';
+import { prepareRelease } from '../../kube/downloads/release.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
-import { artifact, defineRole, sourceFor } from '../../lib/index.ts';
-import { takeoverAtLevel } from '../../lib/internal.ts';
+import { artifact, defineRole } from '../../lib/index.ts';
 
 export const helmSettings = z.strictObject({
   enabled: z
@@ -20,12 +19,15 @@ export const helmVars = z.strictObject({
 export const helm = defineRole({
   name: 'helm',
   vars: helmVars,
-  async run({ facts, ensure }, { source, takeOver }) {
-    const program = releaseArchive('/usr/local/bin', {
+  async run(context, vars) {
+    const { facts, ensure } = context;
+    const release = await prepareRelease(context, vars, {
       name: 'helm',
-      ...sourceFor(facts, 'helm', source),
-      members: { [`linux-${facts.arch}/helm`]: 'helm' },
+      members: [`linux-${facts.arch}/helm`],
+      showsVersion: false,
+      takeoverLevel: 3,
     });
-    await ensure(takeoverAtLevel(3, 'helm', { of: [program], allow: takeOver, isOwn: hasReceipt('helm') }), program);
+
+    await ensure(release.install());
   },
 });

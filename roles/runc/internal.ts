@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { conflictingPackages } from './conflicts.ts';
+export { conflictingPackages } from './vars.ts';

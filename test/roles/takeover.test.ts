@@ -36,9 +36,10 @@ function readSource(role: string): string {
 test('each role that writes whole files uses takeover, or has a reason not to', () => {
   const unprotected = roleNames().filter((role) => {
     const source = readSource(role);
+    // The `install` of a release includes its takeover.
     return (
-      /(?<![.\w])(?:file|unit|download|archive|releasePrograms)\(/.test(source) &&
-      !/takeover(?:AtLevel)?\(/.test(source)
+      /(?<![.\w])(?:file|unit|download|archive|prepareRelease)\(/.test(source) &&
+      !/takeover(?:AtLevel)?\(|\.install\(/.test(source)
     );
   });
   expect(unprotected.filter((role) => !Object.values(exempt).flat().includes(role))).toEqual([]);

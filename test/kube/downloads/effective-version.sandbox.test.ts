@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { noDownload } from '../../../kube/downloads/effective-version.ts';
+import { noDownload } from '../../../kube/downloads/no-download.ts';
 import { releaseArchive } from '../../../kube/downloads/release.ts';
 import { tasks } from '../../../lib/index.ts';
 import { crictl } from '../../../roles/crictl/index.ts';

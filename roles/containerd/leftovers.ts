@@ -1,4 +1,4 @@
-// Removes the registries and passwords that have left the vars.
+// Removes the registries and passwords that were removed from the vars.
 
 import { configPath } from '../../kube/containerd/directories.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
@@ -33,27 +33,32 @@ done`,
 );
 
 /** containerd reads these files at each pull, so it needs no restart. */
-export async function removeDroppedRegistries(
+export async function removeLeftoverRegistries(
   context: Context,
   files: readonly AnyResource[],
   scope: UndoDropped,
 ): Promise<void> {
   const [recorded, present] = await Promise.all([record.read(context), context.read(registryFilesProbe)]);
-  const dropped = withoutEntries(recorded, toEntries(files));
-  const unlisted = present.filter((path) => !files.some(({ id }) => id === path));
-  const removed = unlisted.filter((path) => scope === 'all' || dropped.some(({ name }) => name === path));
-  for (const path of unlisted.filter((each) => !removed.includes(each))) {
+  const leftoverEntries = withoutEntries(recorded, toEntries(files));
+  const leftoverPaths = present.filter((path) => !files.some(({ id }) => id === path));
+  const removable = leftoverPaths.filter(
+    (path) => scope === 'all' || leftoverEntries.some(({ name }) => name === path),
+  );
+
+  for (const path of leftoverPaths.filter((each) => !removable.includes(each))) {
     context.note(`containerd still uses ${path}, but containerd.registries does not list it; ${unrecordedFix}`, {
       id: unrecordedNoteId,
     });
   }
-  if (removed.length + dropped.length > 0) await context.ensure(removed.map(registryAbsent), record.drop(dropped));
+
+  if (removable.length + leftoverEntries.length > 0)
+    await context.ensure(removable.map(registryAbsent), record.drop(leftoverEntries));
 }
 
 const registryAbsent = (path: string): AnyResource =>
   command(`remove ${path}`, { unless: sh`[ ! -e ${path} ]`, run: removeRegistryFile(path) });
 
-/** Before containerd 2.1, config.toml has the logins. Its backups must not keep a password that has left the vars. */
+/** Before containerd 2.1, config.toml has the logins. Its backups must not keep a password that was removed from the vars. */
 export const withoutPasswordsInBackups = <State, Out>(config: Resource<State, Out>): Resource<State, Out> => ({
   ...config,
   async apply(host, state, prior) {

@@ -20,7 +20,7 @@ async function createHost(values: Record<string, string>) {
   };
 }
 
-test('a dropped key gets the value from before its first change, also the last one and after a killed run', async () => {
+test('a removed key gets the value from before its first change, also the last one and after a killed run', async () => {
   const { box, live, run } = await createHost({ 'vm.a': '1', 'vm.b': '' });
   await run({ 'vm.a': 2, 'vm.b': 2 });
   const { changed } = await run({ 'vm/a': 3 }, true);
@@ -49,7 +49,7 @@ test('a key of an earlier release, or one that resets others, is named until it 
   await set('vm.overcommit_kbytes', '0');
   expect(await run({})).toEqual({
     changed: [],
-    notes: [expect.stringContaining('vm.a has left the var sysctl, but stays 2')],
+    notes: [expect.stringContaining('vm.a was removed from the var sysctl, but stays 2')],
   });
   await set('kernel.random.boot_id', 'second');
   expect((await run({})).notes).toEqual([]);

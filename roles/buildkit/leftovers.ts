@@ -1,4 +1,4 @@
-// A disabled BuildKit stays installed, but keeps no proxy password that has left the vars.
+// A disabled BuildKit stays installed, but keeps no proxy password that was removed from the vars.
 
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
@@ -38,7 +38,8 @@ const installationProbe: Probe<Readonly<Record<'hasUnit' | 'hasProxyFile' | 'has
 
 const removal = `systemctl disable --now buildkit && rm -f ${unitPath} ${proxyFile} /etc/buildkit/buildkitd.toml /usr/local/bin/buildkitd /usr/local/bin/buildctl`;
 
-export async function keepDisabled(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
+/** Notes that the service still runs, and removes a leftover proxy password. */
+export async function removeLeftovers(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
   const { ensure, note, read } = context;
   const [recorded, { hasUnit, hasProxyFile, hasCopies }] = await Promise.all([
     record.read(context),
@@ -53,7 +54,7 @@ export async function keepDisabled(context: Context, proxy: Proxy | undefined, s
   if (hasCopies) await ensure(absent(copies, { recursive: true }));
   if (!hasProxyFile) return;
   if (scope !== 'all' && recorded.length === 0) {
-    note(`${proxyFile} may have a password that has left the vars; ${unrecordedFix}`, { id: unrecordedNoteId });
+    note(`${proxyFile} may have a password that was removed from the vars; ${unrecordedFix}`, { id: unrecordedNoteId });
     return;
   }
 

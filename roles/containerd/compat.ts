@@ -1,0 +1,66 @@
+// What this role keeps for programs that were written for earlier releases, and for hosts that those have configured.
+
+import type { ZodType } from 'zod';
+import { configPath } from '../../kube/containerd/directories.ts';
+import { proxyFile } from '../../kube/containerd/proxy.ts';
+import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
+import { type AnyResource, type Context, command, type Role, sh } from '../../lib/index.ts';
+import { backupDir, discardBackups, restoreFiles, startedAfter, withQuery } from '../../lib/internal.ts';
+import { checkCri } from './cri.ts';
+import { recordedRegistries, removeLeftoverRegistries, withoutPasswordsInBackups } from './leftovers.ts';
+import { unitName } from './unit.ts';
+import { type ContainerdVars, containerdVars } from './vars.ts';
+
+/** Publishes the role with `containerdVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
+export const withEarlierSchema = <Input extends ZodType>(
+  role: Role<Input>,
+): RoleWithDefaults<typeof containerdVars, Input> => withDefaults(containerdVars, role);
+
+/** What the role does about the registries and passwords that were removed from the vars. */
+interface Leftovers {
+  /** Records the hosts.toml files, and goes before them. */
+  readonly record: readonly AnyResource[];
+  /** Returns config.toml's resource, which also removes the passwords from its backups. */
+  withCleanBackups(config: AnyResource): AnyResource;
+  /** Removes the hosts.toml files of other registries. */
+  remove(context: Context): Promise<void>;
+}
+
+/** Without `undoDropped`, leftovers stay on the host, and nothing is recorded. */
+export function trackLeftovers({ undoDropped }: ContainerdVars, hostsFiles: readonly AnyResource[]): Leftovers {
+  if (undoDropped === undefined)
+    return { record: [], withCleanBackups: (config) => config, remove: () => Promise.resolve() };
+
+  return {
+    record: [recordedRegistries(hostsFiles)],
+    withCleanBackups: withoutPasswordsInBackups,
+    remove: (context) => removeLeftoverRegistries(context, hostsFiles, undoDropped),
+  };
+}
+
+const requiredPaths = [configPath, `/etc/systemd/system/${unitName}`];
+const paths = [...requiredPaths, proxyFile];
+
+const wasFirstInstallation = sh`(for copy in ${requiredPaths.map(backupDir)}; do [ ! -e "$copy/absent" ] || exit 0; done; exit 1)`;
+const hasLoadedFiles = sh`${startedAfter(unitName, requiredPaths)} && { [ ! -e ${proxyFile} ] || ${startedAfter(unitName, [proxyFile])}; }`;
+const isHealthy = sh`(${checkCri}) >/dev/null 2>&1`;
+
+const finished = command("finish an interrupted change of containerd's settings", {
+  changes: [{ path: 'restore the previous settings, unless containerd works with the new ones' }],
+  unless: sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$copy" ] || exit 1; done`,
+  // A failed restart must not keep the role from writing settings that work.
+  run: sh`trap '' HUP PIPE
+if ${wasFirstInstallation} || { ${hasLoadedFiles} && ${isHealthy}; }; then
+  ${discardBackups(paths)}
+  exit
+fi
+${restoreFiles(paths)}
+[ -z "$unrestored" ] && systemctl daemon-reload || exit 1
+${isHealthy} || { systemctl reset-failed ${unitName}; systemctl restart ${unitName}; } || :`,
+});
+
+/** 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them. */
+export const earlierRollbackFinished: AnyResource = {
+  ...finished,
+  probe: withQuery({ kind: 'fixed', output: 'yes\n' }, finished.probe),
+};

@@ -1,0 +1,32 @@
+// Keeps systemd-networkd and NetworkManager from changing the pod network.
+
+import { foreignRoutesKept } from '../../kube/network/devices.ts';
+import { type Context, file, service, sh } from '../../lib/index.ts';
+import { serviceWithReload } from '../../lib/internal.ts';
+import type { SysctlEnvironment } from './overrides.ts';
+import { type SysctlVars, unmanagedDevicesFile } from './vars.ts';
+
+export async function configureNetworkServices(
+  { ensure }: Context,
+  { interfaces = [], networkManager, keepForeignRoutes }: SysctlVars,
+  environment: SysctlEnvironment,
+): Promise<void> {
+  if (keepForeignRoutes === true && environment.hasNetworkd) await ensure(foreignRoutesKept());
+
+  if (!environment.hasNetworkManager || networkManager === 'leave') return;
+  const unmanaged = file(unmanagedDevicesFile, { content: unmanagedDevices(interfaces) });
+  await ensure(
+    unmanaged,
+    // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.
+    service('nm-cloud-setup.timer', { enabled: false, running: false }),
+    service('nm-cloud-setup.service', { enabled: false, running: false }),
+    // The unit's own reload also rewrites /etc/resolv.conf, which loses the name servers that were added by hand.
+    serviceWithReload('NetworkManager', { running: 'any', reloadOn: [unmanaged] }, sh`nmcli general reload conf`),
+  );
+}
+
+// Interfaces of Calico and other common network plugins: NetworkManager.conf(5). Uses `+=`, because `=` would discard
+// the exclusions of the operator or the distribution (10-globally-managed-devices.conf).
+const unmanagedDevices = (extra: readonly string[]): string => `[keyfile]
+unmanaged-devices+=interface-name:cali*;interface-name:tunl*;interface-name:vxlan.calico;interface-name:vxlan-v6.calico;interface-name:wireguard.cali;interface-name:wg-v6.cali;interface-name:kube-ipvs0;interface-name:nodelocaldns${extra.map((name) => `;interface-name:${name}`).join('')}
+`;

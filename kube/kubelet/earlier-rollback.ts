@@ -3,6 +3,7 @@
 import { type AnyResource, command, sh } from '../../lib/index.ts';
 import { startedAfter } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
+import { passToRollback } from '../earlier-copies.ts';
 import { componentFilesRoot } from '../kubeadm/component-files.ts';
 import { kubeletConfig, kubeletService } from '../paths.ts';
 import { flagsFile } from './files.ts';
@@ -13,14 +14,26 @@ export const earlierCopies = `${componentFilesRoot}/kubelet-before`;
 const config = `${earlierCopies}/config.yaml`;
 const flags = `${earlierCopies}/kubeadm-flags.env`;
 
-const worksWithNewFiles = sh`${startedAfter(kubeletService, [kubeletConfig, flagsFile])} && ${checkKubeletHealth} && ${checkStart}`;
+const hasLoadedFiles = startedAfter(kubeletService, [kubeletConfig, flagsFile]);
+
+const passCopies = passToRollback(kubeletService, {
+  save: sh`cp -p ${config} ${flags} "$saved"`,
+  restore: sh`cp -p "$saved/config.yaml" "$saved/kubeadm-flags.env" /var/lib/kubelet/`,
+});
 
 /** An incomplete copy is from before the first write, or from after the last check. */
-export const earlierRollbackFinished: AnyResource = command("finish an interrupted change of the kubelet's settings", {
-  changes: [{ path: 'restore the previous settings, unless the kubelet works with the new ones' }],
+const finished = command("finish an interrupted change of the kubelet's settings", {
+  changes: [{ path: 'restore the previous settings, unless the kubelet is healthy' }],
   unless: sh`[ ! -d ${earlierCopies} ]`,
-  run: sh`if [ -s ${config} ] && [ -s ${flags} ] && ! { ${worksWithNewFiles}; }; then
-  cp -p ${config} ${flags} /var/lib/kubelet/ && systemctl restart ${kubeletService} || exit 1
+  run: sh`if [ -s ${config} ] && [ -s ${flags} ]; then
+  if ! ${hasLoadedFiles} && ${checkKubeletHealth}; then
+    ${passCopies} || exit
+  elif ! { ${checkKubeletHealth} && ${checkStart}; }; then
+    cp -p ${config} ${flags} /var/lib/kubelet/ && systemctl restart ${kubeletService} || exit 1
+  fi
 fi
 rm -f ${config} ${flags} && rmdir ${earlierCopies}`,
 });
+
+/** It is temporary, because a saved plan would refuse it as a change. */
+export const earlierRollbackFinished: AnyResource = { ...finished, effect: 'temporary' };

@@ -3,8 +3,9 @@
 import type { ZodType } from 'zod';
 import { configPath } from '../../kube/containerd/directories.ts';
 import { proxyFile } from '../../kube/containerd/proxy.ts';
+import { passToRollback } from '../../kube/earlier-copies.ts';
 import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
-import { type AnyResource, type Context, command, type Role, sh } from '../../lib/index.ts';
+import { type AnyResource, type Context, command, lines, type Role, sh } from '../../lib/index.ts';
 import { backupDir, discardBackups, restoreFiles, startedAfter, withQuery } from '../../lib/internal.ts';
 import { checkCri } from './cri.ts';
 import { recordedRegistries, removeLeftoverRegistries, withoutPasswordsInBackups } from './leftovers.ts';
@@ -45,12 +46,26 @@ const wasFirstInstallation = sh`(for copy in ${requiredPaths.map(backupDir)}; do
 const hasLoadedFiles = sh`${startedAfter(unitName, requiredPaths)} && { [ ! -e ${proxyFile} ] || ${startedAfter(unitName, [proxyFile])}; }`;
 const isHealthy = sh`(${checkCri}) >/dev/null 2>&1`;
 
+const passCopies = passToRollback(unitName, {
+  save: sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$copy" ] || cp -a "$copy" "$saved" || exit; done`,
+  restore: lines(
+    sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$saved/\${copy##*/}" ] || cp -aT "$saved/\${copy##*/}" "$copy" || exit; done`,
+    restoreFiles(paths),
+    sh`[ -z "$unrestored" ]`,
+  ),
+});
+
 const finished = command("finish an interrupted change of containerd's settings", {
-  changes: [{ path: 'restore the previous settings, unless containerd works with the new ones' }],
+  changes: [{ path: 'restore the previous settings, unless containerd is healthy' }],
   unless: sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$copy" ] || exit 1; done`,
   // A failed restart must not keep the role from writing settings that work.
   run: sh`trap '' HUP PIPE
-if ${wasFirstInstallation} || { ${hasLoadedFiles} && ${isHealthy}; }; then
+if ${wasFirstInstallation}; then
+  ${discardBackups(paths)}
+  exit
+fi
+if ${isHealthy}; then
+  ${hasLoadedFiles} || ${passCopies} || exit
   ${discardBackups(paths)}
   exit
 fi
@@ -62,5 +77,7 @@ ${isHealthy} || { systemctl reset-failed ${unitName}; systemctl restart ${unitNa
 /** 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them. */
 export const earlierRollbackFinished: AnyResource = {
   ...finished,
+  // A saved plan would refuse it as a change.
+  effect: 'temporary',
   probe: withQuery({ kind: 'fixed', output: 'yes\n' }, finished.probe),
 };

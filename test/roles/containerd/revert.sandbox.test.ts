@@ -1,6 +1,8 @@
 import { readFile } from 'node:fs/promises';
-import { expect, test } from 'vitest';
-import { type Script, sh } from '../../../lib/index.ts';
+import { describe, expect, test } from 'vitest';
+import { type Script, sh, unit } from '../../../lib/index.ts';
+import { backupDir, rollbackDir } from '../../../lib/internal.ts';
+import { touchStamp } from '../../../lib/resources/handlers/watch.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { runLocalPlay } from '../../support/local-play.ts';
 import { serveRelease, shellStub } from '../../support/release-archive.ts';
@@ -20,7 +22,9 @@ async function createHost() {
   const source = await serveRelease({
     'bin/containerd': shellStub('cat /etc/containerd/config.toml 2>/dev/null; :'),
     'bin/containerd-shim-runc-v2': shellStub(':'),
-    'bin/ctr': shellStub('echo "io.containerd.grpc.v1 cri linux/amd64 ok"'),
+    'bin/ctr': shellStub(
+      '[ "$(systemctl show --value -p ActiveState)" != active ] || echo "io.containerd.grpc.v1 cri linux/amd64 ok"',
+    ),
   });
   const step = (vars: object = {}) =>
     containerd({
@@ -75,4 +79,52 @@ test('a failed first installation leaves no unit, and can be repeated', async ()
   await expect(run(broken)).rejects.toThrow(/exited right after starting; rolled back/);
   expect(await box.get(unitPath)).toBeUndefined();
   expect((await run()).changed).toContain('service containerd.service');
+});
+
+describe('after 0.19.0 was killed during a change of the unit', () => {
+  const changed = { environment: { NEW: '1' } };
+  const copy = `${backupDir(unitPath)}/item`;
+
+  /** The host has the changed unit, and a copy of the previous one. containerd has not restarted. */
+  async function interrupt(variable: string) {
+    const host = await createHost();
+    await host.run({ environment: { OLD: '1' } });
+    const previous = (await host.box.get(unitPath)) ?? '';
+    await host.box.put(copy, previous);
+    const content = previous.replace('OLD=1', `${variable}=1`);
+    await host.shell(touchStamp(unit('containerd.service', { content })));
+    await host.box.put(unitPath, content);
+    return { ...host, previous };
+  }
+
+  test('a check and the run have only the restart, as the plan of 0.19.0 has', async () => {
+    const { box, shell, step, run } = await interrupt('NEW');
+    const planned = { changed: ['service containerd.service'], notes: [] };
+    expect(await runRole(box, step(changed), true)).toEqual(planned);
+    expect(await run(changed)).toEqual(planned);
+    expect(await shell(sh`ls -d ${copy} ${rollbackDir('containerd.service')}`)).toBe('');
+  });
+
+  test('a restart that has succeeded leaves nothing to change', async () => {
+    const { box, step, run, previous } = await interrupt('NEW');
+    await run(changed);
+    await box.put(copy, previous);
+    expect((await runRole(box, step(changed), true)).changed).toEqual([]);
+    expect((await run(changed)).changed).toEqual([]);
+    expect(await box.get(copy)).toBeUndefined();
+  });
+
+  test('a restart that fails restores the copy', async () => {
+    const { box, shell, run, previous } = await interrupt('BROKEN');
+    await expect(run({ environment: { BROKEN: '1' } })).rejects.toThrow(/rolled back/);
+    expect(await box.get(unitPath)).toBe(previous);
+    expect(await shell(sh`systemctl show -p ActiveState`)).toBe('ActiveState=active\n');
+  });
+
+  test('a stopped containerd gets the copy first, and then the settings of the vars', async () => {
+    const { box, shell, run } = await interrupt('NEW');
+    await shell(sh`systemctl stop containerd.service`);
+    expect((await run(changed)).changed).toEqual(['unit containerd.service', 'service containerd.service']);
+    expect(await box.get(unitPath)).toContain('NEW=1');
+  });
 });

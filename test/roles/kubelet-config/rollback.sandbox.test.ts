@@ -1,9 +1,10 @@
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { earlierCopies } from '../../../kube/kubelet/earlier-rollback.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { kubeletConfig as configFile } from '../../../kube/paths.ts';
-import { type HostView, sh } from '../../../lib/index.ts';
+import { file, type HostView, sh } from '../../../lib/index.ts';
 import { rollbackDir } from '../../../lib/internal.ts';
+import { touchStamp } from '../../../lib/resources/handlers/watch.ts';
 import { kubeletConfig } from '../../../roles/kubelet-config/index.ts';
 import { fakeSystemd } from '../../support/fake-systemctl.ts';
 import { runLocalPlay } from '../../support/local-play.ts';
@@ -62,4 +63,39 @@ test("an earlier release's incomplete copy is removed, and not restored", async 
     'maxPods: 110\n',
     undefined,
   ]);
+});
+
+describe('after 0.19.0 was killed before it restarted the kubelet', () => {
+  const step = (maxPods: number) => kubeletConfig({ step: 'node', kubelet: { maxPods } });
+
+  async function interrupt() {
+    const box = await createNode();
+    await runRole(box, step(120));
+    const previous = (await box.get(configFile)) ?? '';
+    await box.put(`${earlierCopies}/config.yaml`, previous);
+    await box.put(`${earlierCopies}/kubeadm-flags.env`, (await box.get(flagsFile)) ?? '');
+    const content = previous.replace('120', '130');
+    await runOn('dash', touchStamp(file(configFile, { content })), box.environment);
+    await box.put(configFile, content);
+    return { box, previous };
+  }
+
+  test('a check and the run have only the restart, as the plan of 0.19.0 has', async () => {
+    const { box } = await interrupt();
+    expect((await runRole(box, step(130), true)).changed).toEqual(['service kubelet.service']);
+    expect((await runRole(box, step(130))).changed).toEqual(['service kubelet.service']);
+    expect(await box.get(`${earlierCopies}/config.yaml`)).toBeUndefined();
+    expect(await box.get(`${rollbackDir('kubelet.service')}/entries`)).toBeUndefined();
+  });
+
+  test('a restart that fails restores the copies', async () => {
+    const { box, previous } = await interrupt();
+    const systemctl = await runOn('dash', sh`cat "$(command -v systemctl)"`, box.environment);
+    await box.stub(
+      'systemctl',
+      systemctl.stdout.toString().replace('[ -e "$MEMORY/dies" ]', `grep -q 130 ${configFile}`),
+    );
+    await expect(runRole(box, step(130))).rejects.toThrow(/rolled back/);
+    expect(await box.get(configFile)).toBe(previous);
+  });
 });

@@ -1,0 +1,31 @@
+// Up to 0.19, containerd and the kubelet kept their own copies of their previous files, which a killed run has left.
+
+import { command, lines, type Script, sh } from '../lib/index.ts';
+import { saveScript } from '../lib/resources/rollback/store.ts';
+
+interface EarlierCopies {
+  /** Copies them into the directory `$saved`. */
+  readonly save: Script;
+  /** Restores the files from `$saved`. It must be safe to repeat. */
+  readonly restore: Script;
+}
+
+/** Gives the entry its name. */
+const resource = command('copies of an earlier release', { unless: sh`:`, run: sh`:` });
+
+/**
+ * Makes the copies the state that the `withRollback` of a running service returns to. The changed files stay in place,
+ * because a saved plan does not list them again. lib/resources/rollback/README.md describes `state` and `restored`.
+ */
+export function passToRollback(unit: string, { save, restore }: EarlierCopies): Script {
+  const undo = {
+    snapshot: lines(sh`{ ${save}; } || exit`, sh`echo ActiveState=active`),
+    revert: lines(sh`: >"$group/restored"`, restore),
+  };
+  const entry = { resource, undo };
+  return lines(
+    sh`(`,
+    saveScript(unit, { entries: [entry], next: entry, deadlineSeconds: undefined, expects: 'nothing' }),
+    sh`)`,
+  );
+}

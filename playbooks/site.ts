@@ -1,7 +1,9 @@
 #!/usr/bin/env -S node --import tsx
-import { extensionPoints, type HostView, main, play } from 'konverge';
+import { type Cluster, extensionPoints, type HostSet, main, play, type Step } from 'konverge';
 import {
+  type AddonSteps,
   addonSteps,
+  type ClusterHost,
   type ClusterVars,
   checkDownloads,
   cisPlays,
@@ -67,6 +69,9 @@ import {
 } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
+const stopOnFailure = { anyErrorsFatal: true } as const;
+const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
+
 /** See docs/extending/playbooks.md. */
 const points = extensionPoints({ plays: ['beforePreflight', 'beforeKubernetes', 'afterCluster'] });
 
@@ -75,69 +80,37 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'site',
   (cluster, added) => {
     const { all, group } = cluster;
-    const vars = roleVars(group, '.', cluster.leaving);
+    const controlPlane = group('controlPlane');
     const nodes = group('controlPlane', 'workers');
+    const vars = roleVars(group, '.', cluster.leaving);
     const addons = addonSteps(nodes, cluster.folder, cluster.isSelected);
     const drift = driftSteps(vars);
-    const etcdMember = keepInstalled(etcd.for(vars.etcd)).when(usesExternalEtcd);
-    const etcdAccess = keepInstalled(etcdClient.for(vars.etcdClient)).when(usesExternalEtcd);
-    const helmProgram = keepInstalled(helm.for(vars.helm)).when(usesHelm);
-    const network = networkSteps.map(keepInstalled);
-    const runtime = [
-      keepInstalled(runc.for(vars.runc)),
-      keepInstalled(containerd.for(vars.containerd)),
-      keepInstalled(crictl.for(vars.crictl)),
-      keepInstalled(nerdctl.for(vars.nerdctl)),
-      keepInstalled(buildkit.for(vars.buildkit)),
-    ];
-    // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
-    const kubernetes = [
-      kubePackages.for(vars.kubePackages),
-      keepInstalled(cniPlugins.for(vars.cniPlugins)),
-      kubeImages.for(vars.kubeImages),
-    ];
-    const nodeDownloads = checkDownloads([
-      ...runtime,
-      ...kubernetes,
-      ...[etcdAccess, helmProgram, ...network].map((step) => step.when(isControlPlane)),
-      ...addons.install.map(keepInstalled),
-    ]);
-    const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
-    const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
-    // A host that is left out may be down, so the run does not wait for its certificate.
-    const servingVars = (host: HostView<ClusterVars>) => {
-      const { nodes: kubelets, ...rest } = vars.kubeletServing(host);
-      return {
-        ...rest,
-        nodes: kubelets.map((node) => (skippedHosts.includes(node.name) ? { ...node, required: false } : node)),
-      };
-    };
-    const configureKubelet = (step: 'node' | 'store') =>
-      kubeletConfig.for((host: HostView<ClusterVars>) => ({ ...vars.kubeletConfig(host), step }));
-    const hasKubeProxy = (): boolean => group('controlPlane').hosts.every((host) => usesKubeProxy(host.vars));
-    const removeKubeProxy = (step: 'delete' | 'clean') =>
-      kubeProxyRemoval
-        .for((host: HostView<ClusterVars>) => ({ ...vars.kubeProxyRemoval(host), step }))
-        .when(() => !hasKubeProxy());
+
     return [
       ...added.beforePreflight,
+
+      // Checks
       play('Run preflight checks', all, [
         ...limitSteps(cluster),
         preflight.for(vars.preflight),
-        checkDownloads([etcdMember.when(isEtcdMember)]),
+        checkDownloads([etcdMember(vars).when(isEtcdMember)]),
       ]),
       // The next checks need admin.conf.
       play('Restore kubeconfigs and certificates', nodes, [drift.files]),
-      play('Check the vars against the running cluster', nodes, [...clusterPreflightSteps, nodeDownloads], {
-        anyErrorsFatal: true,
-      }),
+      play(
+        'Check the vars against the running cluster',
+        nodes,
+        [...clusterPreflightSteps, checkNodeDownloads(vars, addons)],
+        stopOnFailure,
+      ),
 
+      // Operating system
       play('Configure the operating system', all, [
-        leftoversStep(group('controlPlane')),
+        leftoversStep(controlPlane),
         hostnameStep(vars),
         proxyAndCa.for(vars.proxyAndCa),
         packageRepos.for(vars.packageRepos),
-        ...firewallSteps(vars, group('controlPlane').hosts),
+        ...firewallSteps(vars, controlPlane.hosts),
         selinux.for(vars.selinux),
         swap.for(vars.swap),
         sysctl.for(vars.sysctl),
@@ -146,73 +119,82 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 
       ...added.beforeKubernetes,
 
+      // External etcd, container runtime and load balancer
       // Selects no hosts with stacked etcd. Serial, because etcd accepts one new member at a time.
-      play('Set up external etcd', group('etcd'), [etcdMember], { serial: 1 }),
-      play('Install etcd client certificates', group('controlPlane'), [etcdAccess]),
-
-      play('Install the container runtime', nodes, runtime),
-
-      // With a virtual IP, the keepalived election completes during the next play.
+      play('Set up external etcd', group('etcd'), [etcdMember(vars)], { serial: 1 }),
+      play('Install etcd client certificates', controlPlane, [etcdAccess(vars)]),
+      play('Install the container runtime', nodes, containerRuntime(vars)),
+      // Runs haproxy and, with a virtual IP, keepalived, whose election completes during the next play.
       ...endpointPlays(group, vars),
 
-      play('Install Kubernetes on control-plane nodes', group('controlPlane'), kubernetes),
+      // First control-plane node
+      play('Install Kubernetes on control-plane nodes', controlPlane, kubernetes(vars)),
       // Precedes the plays that need an API server, which cannot start without its kubelet.
-      play('Update kubelet configuration on control-plane nodes', group('controlPlane'), [configureKubelet('node')], {
-        anyErrorsFatal: true,
-      }),
-
-      play('Restore control-plane pods that are down', group('controlPlane'), [drift.pods]),
+      play(
+        'Update kubelet configuration on control-plane nodes',
+        controlPlane,
+        [configureKubelet(vars, 'node')],
+        stopOnFailure,
+      ),
+      play('Restore control-plane pods that are down', controlPlane, [drift.pods]),
       // One of these pods may serve the endpoint, which later plays need. A new node gets them in its init or join.
-      play('Update static pods', nodes, [staticPods.for(vars.staticPods)], { oneByOne: group('controlPlane') }),
-
+      play('Update static pods', nodes, [staticPods.for(vars.staticPods)], { oneByOne: controlPlane }),
       // Workers need the packages only to join, so they install them while the first control-plane node starts.
       play(
         'Initialize the cluster and install Kubernetes on workers',
         nodes,
-        [kubeadmInit.for(vars.kubeadmInit).when(isControlPlane), ...kubernetes.map((role) => role.when(isWorker))],
-        { oneByOne: group('controlPlane') },
+        [
+          kubeadmInit.for(vars.kubeadmInit).when(isControlPlane),
+          ...kubernetes(vars).map((step) => step.when(isWorker)),
+        ],
+        { oneByOne: controlPlane },
       ),
-      // The role tries a change on one node first. Nodes that join later receive these settings when they join.
-      play('Update kubelet configuration', nodes, [configureKubelet('node').when(isWorker)], { anyErrorsFatal: true }),
-      play('Store the kubelet configuration in the cluster', group('controlPlane'), [configureKubelet('store')], {
-        anyErrorsFatal: true,
-      }),
-      // Applied before the join, so that the network starts on each node as it joins.
-      play('Configure kube-proxy and the network plugin', group('controlPlane'), [
+
+      // Settings that a node receives when it joins
+      // The role tries a change on one node first.
+      play('Update kubelet configuration', nodes, [configureKubelet(vars, 'node').when(isWorker)], stopOnFailure),
+      play(
+        'Store the kubelet configuration in the cluster',
+        controlPlane,
+        [configureKubelet(vars, 'store')],
+        stopOnFailure,
+      ),
+      play('Configure kube-proxy and the network plugin', controlPlane, [
         drift.restoreObjects,
         ipv6Service.for(vars.ipv6Service).when(usesDualStack),
-        kubeProxyConfig.for(vars.kubeProxyConfig).when(hasKubeProxy),
+        kubeProxyConfig.for(vars.kubeProxyConfig).when(() => hasKubeProxy(controlPlane)),
         ...addons.stages.beforeNetwork.map(keepInstalled),
         coredns.for(vars.coredns),
         drift.noteObjects,
-        ...network,
+        // Runs calico, unless `network.plugin` selects another plugin.
+        ...networkSteps.map(keepInstalled),
       ]),
       encryptionPlay('prepare', cluster),
+
+      // Other nodes
       // etcd accepts one new member at a time, and each must become a voting member before the next joins.
-      play('Join nodes to the cluster', nodes, [kubeadmJoin.for(vars.kubeadmJoin)], {
-        oneByOne: group('controlPlane'),
-      }),
+      play('Join nodes to the cluster', nodes, [kubeadmJoin.for(vars.kubeadmJoin)], { oneByOne: controlPlane }),
       nodeMetadataPlay(cluster),
+
+      // Control-plane settings
       // Precedes the API servers' flags, which may make them verify these certificates.
-      play('Approve kubelet serving certificates', group('controlPlane'), [
-        kubeletServing.for(servingVars).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
+      play('Approve kubelet serving certificates', controlPlane, [
+        approveCertificates(vars, cluster).when(() => nodes.hosts.some(usesServerTlsBootstrap)),
       ]),
       ...cisPlays(group),
       // If the new flags fail on a node, that node is rolled back and the rollout stops.
       play(
         'Update control-plane configuration',
-        group('controlPlane'),
+        controlPlane,
         [controlPlaneConfig.for(vars.controlPlaneConfig)],
-        {
-          serial: 1,
-          anyErrorsFatal: true,
-        },
+        oneAtATime,
       ),
       encryptionPlay('finish', cluster),
 
-      play('Install admin kubeconfig and backup timer', group('controlPlane'), [
+      // Tools and timers
+      play('Install admin kubeconfig and backup timer', controlPlane, [
         kubeconfig.for(vars.kubeconfig),
-        helmProgram,
+        helmProgram(vars),
         backupSchedule.for(vars.backupSchedule),
         certificateSchedule.for(vars.certificateSchedule),
       ]),
@@ -221,15 +203,20 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
           .for(vars.certificateSchedule)
           .when((host) => usesExternalEtcd(host) && !isControlPlane(host)),
       ]),
-      play('Wait for the pod network', group('controlPlane'), [
+
+      // Pod network and add-ons
+      play('Wait for the pod network', controlPlane, [
         ...addons.stages.beforeNetworkReady.map(keepInstalled),
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
-        removeKubeProxy('delete'),
+        removeKubeProxy(vars, 'delete').when(() => !hasKubeProxy(controlPlane)),
       ]),
-      play('Remove the rules of kube-proxy', nodes, [removeKubeProxy('clean')]),
+      play('Remove the rules of kube-proxy', nodes, [
+        removeKubeProxy(vars, 'clean').when(() => !hasKubeProxy(controlPlane)),
+      ]),
       play('Install add-ons', nodes, addons.stages.afterNetworkReady.map(keepInstalled)),
 
-      play('Verify the cluster', nodes, [verify.for(verifyVars), ...addons.verify]),
+      play('Verify the cluster', nodes, [verifyCluster(vars, cluster), ...addons.verify]),
+
       ...added.afterCluster,
     ];
   },
@@ -241,5 +228,90 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     epilogue: kubeconfigHint,
   },
 );
+
+// The steps of these plays. `keepInstalled` keeps the release of a running cluster if its version is not set.
+
+type RoleVars = ReturnType<typeof roleVars>;
+type ClusterStep = Step<ClusterVars>;
+type Nodes = Pick<Cluster<'controlPlane' | 'workers', ClusterVars>, 'group' | 'isSelected'>;
+
+function containerRuntime(vars: RoleVars): readonly ClusterStep[] {
+  return [
+    runc.for(vars.runc),
+    containerd.for(vars.containerd),
+    crictl.for(vars.crictl),
+    nerdctl.for(vars.nerdctl),
+    buildkit.for(vars.buildkit),
+  ].map(keepInstalled);
+}
+
+function kubernetes(vars: RoleVars): readonly ClusterStep[] {
+  return [
+    kubePackages.for(vars.kubePackages),
+    // The CNI plugins follow the packages, whose dependency kubernetes-cni installs files in the same directory.
+    keepInstalled(cniPlugins.for(vars.cniPlugins)),
+    kubeImages.for(vars.kubeImages),
+  ];
+}
+
+function etcdMember(vars: RoleVars): ClusterStep {
+  return keepInstalled(etcd.for(vars.etcd)).when(usesExternalEtcd);
+}
+
+function etcdAccess(vars: RoleVars): ClusterStep {
+  return keepInstalled(etcdClient.for(vars.etcdClient)).when(usesExternalEtcd);
+}
+
+function helmProgram(vars: RoleVars): ClusterStep {
+  return keepInstalled(helm.for(vars.helm)).when(usesHelm);
+}
+
+/** Refuses a node if a source lacks a file that a later play would download. */
+function checkNodeDownloads(vars: RoleVars, addons: AddonSteps): ClusterStep {
+  const onControlPlane = [etcdAccess(vars), helmProgram(vars), ...networkSteps.map(keepInstalled)];
+
+  return checkDownloads([
+    ...containerRuntime(vars),
+    ...kubernetes(vars),
+    ...onControlPlane.map((step) => step.when(isControlPlane)),
+    ...addons.install.map(keepInstalled),
+  ]);
+}
+
+function configureKubelet(vars: RoleVars, step: 'node' | 'store'): ClusterStep {
+  return kubeletConfig.for((host: ClusterHost) => ({ ...vars.kubeletConfig(host), step }));
+}
+
+function removeKubeProxy(vars: RoleVars, step: 'delete' | 'clean'): ClusterStep {
+  return kubeProxyRemoval.for((host: ClusterHost) => ({ ...vars.kubeProxyRemoval(host), step }));
+}
+
+function hasKubeProxy(controlPlane: HostSet<ClusterVars>): boolean {
+  return controlPlane.hosts.every((host) => usesKubeProxy(host.vars));
+}
+
+/** A skipped host may be down, so the run does not wait for its certificate. */
+function approveCertificates(vars: RoleVars, cluster: Nodes): ClusterStep {
+  const skippedHosts = listSkippedHosts(cluster);
+
+  return kubeletServing.for((host: ClusterHost) => {
+    const { nodes, ...rest } = vars.kubeletServing(host);
+    return {
+      ...rest,
+      nodes: nodes.map((node) => (skippedHosts.includes(node.name) ? { ...node, required: false } : node)),
+    };
+  });
+}
+
+function verifyCluster(vars: RoleVars, cluster: Nodes): ClusterStep {
+  const skippedHosts = listSkippedHosts(cluster);
+  return verify.for((host: ClusterHost) => ({ ...vars.verify(host), skippedHosts }));
+}
+
+/** Lists the nodes that `--limit` leaves out. */
+function listSkippedHosts({ group, isSelected }: Nodes): string[] {
+  const names = group('controlPlane', 'workers').hosts.map(({ name }) => name);
+  return names.filter((name) => isSelected?.(name) === false);
+}
 
 await main(import.meta, site);

@@ -1,7 +1,9 @@
 #!/usr/bin/env -S node --import tsx
-import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
+import { type Cluster, extensionPoints, hostSet, main, play, type Step } from 'konverge';
 import {
+  type AddonSteps,
   addonSteps,
+  type ClusterHost,
   type ClusterVars,
   checkDownloads,
   cisPlays,
@@ -55,9 +57,8 @@ import {
 } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
+const stopOnFailure = { anyErrorsFatal: true } as const;
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
-
-const isNode = (host: HostView<ClusterVars>): boolean => isControlPlane(host) || isWorker(host);
 
 /** See docs/extending/playbooks.md. */
 const points = extensionPoints({ plays: ['beforeUpgrade', 'afterUpgrade'], steps: ['beforeNode', 'afterNode'] });
@@ -66,140 +67,97 @@ const points = extensionPoints({ plays: ['beforeUpgrade', 'afterUpgrade'], steps
 export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   'upgrade',
   (cluster, added) => {
-    const { group, folder } = cluster;
-    const vars = roleVars(group, folder);
-    const backupVars = (host: HostView<ClusterVars>) => ({
-      ...vars.backup(host),
-      before: host.vars.versions.kubernetes,
-    });
-    const controlPlane = (step: 'resume' | 'pull' | 'etcd' | 'upgrade') =>
-      kubeadmUpgrade.for((host: HostView<ClusterVars>) => ({ ...vars.kubeadmUpgrade(host), step }));
-    // Like kubeadm for stacked etcd, an upgrade leaves external etcd with certificates for a year or their whole lifetime.
-    const renewal = { renewBelow: 364 };
-    const etcdVars = (host: HostView<ClusterVars>) => ({ ...vars.etcd(host), ...renewal, afterIntermediate: true });
-    const etcdClientVars = (host: HostView<ClusterVars>) => ({ ...vars.etcdClient(host), ...renewal });
+    const { all, group, folder } = cluster;
+    const controlPlane = group('controlPlane');
     const nodes = group('controlPlane', 'workers');
-    const skippedHosts = nodes.hosts.map(({ name }) => name).filter((name) => cluster.isSelected?.(name) === false);
-    const verifyVars = (host: HostView<ClusterVars>) => ({ ...vars.verify(host), skippedHosts });
-    const preflightVars = (host: HostView<ClusterVars>) => ({
-      ...vars.upgradePreflight(host),
-      runc: host.vars.versions.runc,
-      skippedHosts,
-    });
-    const addons = addonSteps(nodes, folder, cluster.isSelected);
     const workers = hostSet(nodes.hosts.filter(isWorker));
-    const hosts = hostSet(cluster.all.hosts.filter((host) => isNode(host) || isEtcdMember(host)));
-    // containerd's pause image can differ from kubeadm's.
-    const imageVars = (host: HostView<ClusterVars>) => ({
-      ...vars.kubeImages(host),
-      extra: [...host.vars.images.extra, vars.containerd(host).sandboxImage],
-    });
+    const nodesAndEtcd = hostSet(all.hosts.filter((host) => isNode(host) || isEtcdMember(host)));
+    const vars = roleVars(group, folder);
+    const addons = addonSteps(nodes, folder, cluster.isSelected);
+    const downloads = stepsWithDownloads(vars, addons);
+    const nodeUpgrade = [...added.beforeNode, ...upgradeNode(vars), ...added.afterNode, drainGateStep];
 
-    const runtime = [
-      runc.for(vars.runc),
-      containerd.for(vars.containerd),
-      crictl.for(vars.crictl),
-      nerdctl.for(vars.nerdctl),
-      buildkit.for(vars.buildkit),
-    ].map(keepNewer);
-    const plugins = keepNewer(cniPlugins.for(vars.cniPlugins));
-    const etcdIntermediate = keepNewer(etcdIntermediateStep);
-    const etcdMember = keepNewer(etcd.for(etcdVars)).when(usesExternalEtcd);
-    const etcdAccess = keepNewer(etcdClient.for(etcdClientVars)).when(usesExternalEtcd);
-    const helmProgram = keepNewer(helm.for(vars.helm)).when(usesHelm);
-    const network = networkSteps.map(keepNewer);
-    // One list for each kind of host, so that `--tags addons` needs no worker.
-    const stepsWithFiles = [
-      [...runtime, plugins].map((step) => step.when(isNode)),
-      [etcdIntermediate, etcdMember].map((step) => step.when(isEtcdMember)),
-      [etcdAccess, helmProgram, ...network, ...addons.install].map((step) => step.when(isControlPlane)),
-    ];
-    // This step never runs. It names the packages that kubelet-upgrade installs.
-    const packages = kubePackages.for(vars.kubePackages).when(isNode).tagged(kubeletUpgrade.role);
-
-    // The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it.
-    const nodeUpgrade = [
-      ...added.beforeNode,
-      keepNewer(nodeDrained.for(vars.nodeDrained)),
-      ...runtime,
-      kubeletUpgrade.for(vars.kubeletUpgrade),
-      plugins,
-      ...added.afterNode,
-      drainGateStep,
-    ];
     return [
-      play('Resume an interrupted upgrade', group('controlPlane'), [controlPlane('resume')], { anyErrorsFatal: true }),
+      // Checks and backup
+      play('Resume an interrupted upgrade', controlPlane, [upgradeControlPlane(vars, 'resume')], stopOnFailure),
       play(
         'Run upgrade preflight checks',
         nodes,
-        [keepNewer(upgradePreflight.for(preflightVars)), ...clusterPreflightSteps, ...limitSteps(cluster)],
-        { anyErrorsFatal: true, endsPrefetch: true },
+        [checkUpgrade(vars, cluster), ...clusterPreflightSteps, ...limitSteps(cluster)],
+        { ...stopOnFailure, endsPrefetch: true },
       ),
-      play('Check the downloads', hosts, [checkDownloads([...stepsWithFiles.flat(), packages])], {
-        anyErrorsFatal: true,
-      }),
-      play('Back up etcd and PKI', group('controlPlane'), [backup.for(backupVars)], { anyErrorsFatal: true }),
+      play('Check the downloads', nodesAndEtcd, [checkDownloads([...downloads.flat(), packages(vars)])], stopOnFailure),
+      play('Back up etcd and PKI', controlPlane, [backUp(vars)], stopOnFailure),
+
       ...added.beforeUpgrade,
 
-      // These three plays get all that the later ones need, so that no node is out of service while a download fails.
-      play('Download programs, charts and manifests', hosts, stepsWithFiles.map(stageDownloads), {
-        anyErrorsFatal: true,
-      }),
+      // Downloads
+      // These plays get all that the later ones need, so that no node is out of service while a download fails.
+      play('Download programs, charts and manifests', nodesAndEtcd, downloads.map(stageDownloads), stopOnFailure),
       play(
         'Install kubeadm and pull images',
         nodes,
         [
           kubeadmPackage.for(vars.kubeadmPackage),
-          stageDownloads([packages]),
-          kubeImages.for(imageVars),
-          ...[controlPlane('pull'), ...networkImageSteps.download.map(keepNewer)].map((step) =>
-            step.when(isControlPlane),
-          ),
+          stageDownloads([packages(vars)]),
+          pullImages(vars),
+          upgradeControlPlane(vars, 'pull').when(isControlPlane),
+          ...networkImageSteps.download.map((step) => keepNewer(step).when(isControlPlane)),
         ],
-        { anyErrorsFatal: true },
+        stopOnFailure,
       ),
-      play('Pull the images of the network plugin', nodes, networkImageSteps.pull.map(keepNewer), {
-        anyErrorsFatal: true,
-      }),
+      play('Pull the images of the network plugin', nodes, networkImageSteps.pull.map(keepNewer), stopOnFailure),
+
       haproxyPlay('Update haproxy configuration', group),
 
+      // etcd
       // All members must run a certain patch release before the first one moves to the next minor version.
       play(
         'Prepare stacked etcd for its next minor version',
-        group('controlPlane'),
-        [controlPlane('etcd')],
+        controlPlane,
+        [upgradeControlPlane(vars, 'etcd')],
         oneAtATime,
       ),
-      play('Prepare external etcd for its next minor version', group('etcd'), [etcdIntermediate], oneAtATime),
+      play(
+        'Prepare external etcd for its next minor version',
+        group('etcd'),
+        [keepNewer(etcdIntermediateStep)],
+        oneAtATime,
+      ),
       // Stacked etcd is upgraded by kubeadm.
-      play('Upgrade external etcd', group('etcd'), [etcdMember], oneAtATime),
-      play('Install etcd client certificates', group('controlPlane'), [etcdAccess]),
-      play('Upgrade control-plane components', group('controlPlane'), [controlPlane('upgrade')], oneAtATime),
-      // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.
-      play('Upgrade control-plane nodes', group('controlPlane'), nodeUpgrade, oneAtATime),
-      ...workerPlays('Upgrade worker nodes', workers, nodeUpgrade),
+      play('Upgrade external etcd', group('etcd'), [etcdMember(vars)], oneAtATime),
+      play('Install etcd client certificates', controlPlane, [etcdAccess(vars)]),
 
+      // Kubernetes
+      play('Upgrade control-plane components', controlPlane, [upgradeControlPlane(vars, 'upgrade')], oneAtATime),
+      // Kubelets follow the API servers, because a kubelet must not be newer than any API server it can reach.
+      play('Upgrade control-plane nodes', controlPlane, nodeUpgrade, oneAtATime),
+      ...workerPlays('Upgrade worker nodes', workers, nodeUpgrade),
       ...cisPlays(group),
-      play('Install admin kubeconfig and backup timer', group('controlPlane'), [
+
+      // Tools, pod network and add-ons
+      play('Install admin kubeconfig and backup timer', controlPlane, [
         kubeconfig.for(vars.kubeconfig),
-        helmProgram,
+        helmProgram(vars),
         backupSchedule.for(vars.backupSchedule),
       ]),
-      play('Upgrade the network plugin', group('controlPlane'), [
+      play('Upgrade the network plugin', controlPlane, [
         // The plugin gets the settings for this kube-proxy.
         kubeProxyConfig.for(vars.kubeProxyConfig).when((host) => usesKubeProxy(host.vars)),
         ...addons.stages.beforeNetwork,
-        ...network,
+        ...networkSteps.map(keepNewer),
         ...addons.stages.beforeNetworkReady,
         networkReady.for(vars.networkReady).when(hasNetworkPlugin),
       ]),
       play('Upgrade add-ons', nodes, addons.stages.afterNetworkReady),
-      play('Remove unused downloads', hosts, [unusedDownloadsStep]),
+
+      play('Remove unused downloads', nodesAndEtcd, [unusedDownloadsStep]),
       play('Verify the cluster', nodes, [
         ...closingSteps(cluster, 'upgrade'),
-        verify.for(verifyVars),
+        verifyCluster(vars, cluster),
         ...addons.verify,
       ]),
+
       ...added.afterUpgrade,
     ];
   },
@@ -211,5 +169,111 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     description: 'Upgrade the cluster to the versions in the vars, draining nodes.',
   },
 );
+
+// The steps of these plays. With `keepNewer`, a version that is not set replaces only an older release.
+
+type RoleVars = ReturnType<typeof roleVars>;
+type ClusterStep = Step<ClusterVars>;
+type Nodes = Pick<Cluster<'controlPlane' | 'workers', ClusterVars>, 'group' | 'isSelected'>;
+
+/** Like kubeadm for stacked etcd, an upgrade leaves external etcd with certificates for a year or their whole lifetime. */
+const renewBelow = 364;
+
+/** The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it. */
+function upgradeNode(vars: RoleVars): readonly ClusterStep[] {
+  return [
+    keepNewer(nodeDrained.for(vars.nodeDrained)),
+    ...containerRuntime(vars),
+    kubeletUpgrade.for(vars.kubeletUpgrade),
+    plugins(vars),
+  ];
+}
+
+function upgradeControlPlane(vars: RoleVars, step: 'resume' | 'pull' | 'etcd' | 'upgrade'): ClusterStep {
+  return kubeadmUpgrade.for((host: ClusterHost) => ({ ...vars.kubeadmUpgrade(host), step }));
+}
+
+function containerRuntime(vars: RoleVars): readonly ClusterStep[] {
+  return [
+    runc.for(vars.runc),
+    containerd.for(vars.containerd),
+    crictl.for(vars.crictl),
+    nerdctl.for(vars.nerdctl),
+    buildkit.for(vars.buildkit),
+  ].map(keepNewer);
+}
+
+function plugins(vars: RoleVars): ClusterStep {
+  return keepNewer(cniPlugins.for(vars.cniPlugins));
+}
+
+function etcdMember(vars: RoleVars): ClusterStep {
+  const step = etcd.for((host: ClusterHost) => ({ ...vars.etcd(host), renewBelow, afterIntermediate: true }));
+  return keepNewer(step).when(usesExternalEtcd);
+}
+
+function etcdAccess(vars: RoleVars): ClusterStep {
+  const step = etcdClient.for((host: ClusterHost) => ({ ...vars.etcdClient(host), renewBelow }));
+  return keepNewer(step).when(usesExternalEtcd);
+}
+
+function helmProgram(vars: RoleVars): ClusterStep {
+  return keepNewer(helm.for(vars.helm)).when(usesHelm);
+}
+
+/** Returns one list for each kind of host, so that `--tags addons` needs no worker. */
+function stepsWithDownloads(vars: RoleVars, addons: AddonSteps): readonly (readonly ClusterStep[])[] {
+  const onNodes = [...containerRuntime(vars), plugins(vars)];
+  const onEtcd = [keepNewer(etcdIntermediateStep), etcdMember(vars)];
+  const onControlPlane = [etcdAccess(vars), helmProgram(vars), ...networkSteps.map(keepNewer), ...addons.install];
+
+  return [
+    onNodes.map((step) => step.when(isNode)),
+    onEtcd.map((step) => step.when(isEtcdMember)),
+    onControlPlane.map((step) => step.when(isControlPlane)),
+  ];
+}
+
+/** This step never runs. It names the packages that kubelet-upgrade installs. */
+function packages(vars: RoleVars): ClusterStep {
+  return kubePackages.for(vars.kubePackages).when(isNode).tagged(kubeletUpgrade.role);
+}
+
+/** containerd's pause image can differ from kubeadm's. */
+function pullImages(vars: RoleVars): ClusterStep {
+  return kubeImages.for((host: ClusterHost) => ({
+    ...vars.kubeImages(host),
+    extra: [...host.vars.images.extra, vars.containerd(host).sandboxImage],
+  }));
+}
+
+function backUp(vars: RoleVars): ClusterStep {
+  return backup.for((host: ClusterHost) => ({ ...vars.backup(host), before: host.vars.versions.kubernetes }));
+}
+
+function checkUpgrade(vars: RoleVars, cluster: Nodes): ClusterStep {
+  const skippedHosts = listSkippedHosts(cluster);
+  const step = upgradePreflight.for((host: ClusterHost) => ({
+    ...vars.upgradePreflight(host),
+    runc: host.vars.versions.runc,
+    skippedHosts,
+  }));
+  return keepNewer(step);
+}
+
+function verifyCluster(vars: RoleVars, cluster: Nodes): ClusterStep {
+  const skippedHosts = listSkippedHosts(cluster);
+  return verify.for((host: ClusterHost) => ({ ...vars.verify(host), skippedHosts }));
+}
+
+/** Lists the nodes that `--limit` leaves out. */
+function listSkippedHosts({ group, isSelected }: Nodes): string[] {
+  const names = group('controlPlane', 'workers').hosts.map(({ name }) => name);
+  return names.filter((name) => isSelected?.(name) === false);
+}
+
+function isNode(host: ClusterHost): boolean {
+  return isControlPlane(host) || isWorker(host);
+}
 
 await main(import.meta, upgrade);

@@ -7,7 +7,7 @@ import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
 import { badInput, defineRole, download, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter } from '../../lib/internal.ts';
-import { noteDroppedObjects } from './dropped.ts';
+import { noteLeftovers } from './leftovers.ts';
 
 export const networkManifestVars = z.strictObject({
   text: z.string().optional().describe('content of the manifest; set either this or `source`'),
@@ -37,6 +37,7 @@ export const networkManifest = defineRole({
   async run(context, vars) {
     const found = findYamlCharacter(vars.text ?? '');
     if (found !== undefined) context.note(`line ${found.line} of the network manifest ${found.message}; ${found.fix}`);
+
     let objects: ReturnType<typeof parseObjects> = [];
     const isApplied = await applyClusterManifest(context, vars, {
       name: 'network',
@@ -47,7 +48,8 @@ export const networkManifest = defineRole({
       },
       ...manifestSource(vars),
     });
-    if (isApplied) await noteDroppedObjects(context, objects);
+
+    if (isApplied) await noteLeftovers(context, objects);
   },
 });
 

@@ -90,7 +90,7 @@ test('rejects a document that is not a Kubernetes object', async () => {
   await expect(run('mn01', { text: 'a: 1\n' }, 'a: 1\n')).rejects.toThrow('the network manifest is invalid');
 });
 
-test('names an object that has left the manifest, unless it is deleted', async () => {
+test('reports an object that was removed from the manifest, unless it is deleted', async () => {
   const names = ['Namespace/cilium', 'DaemonSet.apps/cilium -n cilium', 'ConfigMap/gone -n a', 'ConfigMap/old -n a'];
   const answer = answerBeforeChanges({
     ...stateOutputs(kubeadmStateOutput.controlPlane),

@@ -314,10 +314,10 @@ const otherSections: readonly Section[] = [
       firewall: 'rules',
     },
     vars: {
-      'network.manifest.file': kept('test/fixtures/network.yaml', 'has left the network manifest', {
+      'network.manifest.file': kept('test/fixtures/network.yaml', 'was removed from the network manifest', {
         with: { 'network.manifest': { url: undefined, sha256: undefined } },
       }),
-      'network.manifest.sha256': kept('b'.repeat(64), 'has left the network manifest'),
+      'network.manifest.sha256': kept('b'.repeat(64), 'was removed from the network manifest'),
       'network.manifest.ports': undone(['8472/udp']),
       ...all('network.manifest', stateless, { url: 'https://other.test/a.yaml', timeout: 60 }),
     },

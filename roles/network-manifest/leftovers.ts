@@ -1,4 +1,4 @@
-// Names the objects that have left the manifest. Pods may depend on them, so they are not deleted.
+// Reports the objects that were removed from the manifest. Pods may depend on them, so they are not deleted.
 
 import { probeKubectl } from '../../kube/api/kubectl.ts';
 import { type Context, lines, type Probe, sh } from '../../lib/index.ts';
@@ -36,16 +36,22 @@ esac`,
   };
 }
 
-export async function noteDroppedObjects(context: Context, objects: readonly NamedObject[]): Promise<void> {
+export async function noteLeftovers(context: Context, objects: readonly NamedObject[]): Promise<void> {
   const wanted = objects.map(toEntry);
   await context.ensure(record.add(wanted));
-  const dropped = withoutEntries(await record.read(context), wanted);
-  if (dropped.length === 0) return;
-  const deleted = await context.read(deletedProbe(dropped));
-  for (const { name } of withoutEntries(dropped, deleted)) {
-    context.note(`an object has left the network manifest, but not the cluster; run \`kubectl delete ${name}\``, {
-      id: 'network-object-kept',
-    });
+
+  const leftovers = withoutEntries(await record.read(context), wanted);
+  if (leftovers.length === 0) return;
+
+  const deleted = await context.read(deletedProbe(leftovers));
+  for (const { name } of withoutEntries(leftovers, deleted)) {
+    context.note(
+      `an object was removed from the network manifest, but is still in the cluster; run \`kubectl delete ${name}\``,
+      {
+        id: 'network-object-kept',
+      },
+    );
   }
+
   await context.ensure(record.drop(deleted));
 }

@@ -1,5 +1,5 @@
 import { haproxyConfig } from '../../kube/endpoint/haproxy.ts';
-import { type AnyResource, lines, type Probe, precondition, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, type Context, lines, type Probe, precondition, refused, sh } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
 
 /** Refuses to add a listener, given as `*:PORT` or `ADDRESS:PORT`, that another program has. */
@@ -9,6 +9,7 @@ export function listenersAreFree(listeners: readonly string[]): AnyResource {
     const filter = `sport = :${port}${address === '*' ? '' : ` and ( src ${address} or src 0.0.0.0/32 )`}`;
     return sh`grep -qsxF ${`    bind ${listener}`} ${haproxyConfig} || ss -Hltnp ${filter} 2>/dev/null || :`;
   });
+
   return precondition('conflicts', 'ports of haproxy', {
     probe: withQuery(
       { kind: 'fixed', output: '' },
@@ -26,7 +27,7 @@ export function listenersAreFree(listeners: readonly string[]): AnyResource {
 }
 
 /** Reads whether a backend has answered the health check without TLS or with 404, and none has passed it. */
-export const wrongBackendsProbe = (livenessPort: number): Probe<boolean> =>
+const wrongBackendsProbe = (livenessPort: number): Probe<boolean> =>
   withQuery(
     { kind: 'fixed', output: '' },
     {
@@ -38,3 +39,12 @@ export const wrongBackendsProbe = (livenessPort: number): Probe<boolean> =>
       assumed: false,
     },
   );
+
+export async function noteWrongBackends({ note, read }: Context, livenessPort: number): Promise<void> {
+  if (!(await read(wrongBackendsProbe(livenessPort)))) return;
+
+  note(
+    'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
+    { id: 'haproxy-backends' },
+  );
+}

@@ -1,10 +1,14 @@
 import { z } from 'zod';
+import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
-import { fields, secretString } from '../../lib/index.ts';
+import { defaultControlPlaneGroup } from '../../kube/kubeadm/settings.ts';
+import { type Diagnostic, fields, type HostView, reveal, secretString } from '../../lib/index.ts';
+import { problemIf } from '../../lib/internal.ts';
 
 const { seconds } = fields;
 const priority = z.int().min(1).max(254);
 
+/** The section `keepalived` of a cluster's vars. */
 export const keepalivedSettings = z.strictObject({
   /** The interface of the VIP. Default: the one with the host's address, on which VRRP always runs. */
   interface: z
@@ -46,13 +50,14 @@ export const keepalivedPriority = priority
 /** Returns the priority of the member at this position in the inventory. */
 export const defaultPriority = (index: number): number => Math.max(1, 100 - index);
 
-const members = z.array(z.strictObject({ name: z.string(), address: fields.address, priority })).min(1);
+export const memberList = z.array(z.strictObject({ name: z.string(), address: fields.address, priority })).min(1);
 
-export const input = keepalivedSettings.extend({
+/** The vars that the role accepts. */
+export const keepalivedInput = keepalivedSettings.extend({
   /** An unused IPv4 address in the network of `interface`. */
   vip: fields.address.describe('virtual IP; an unused address in the network of the hosts'),
   /** All hosts that can hold the VIP. Default: the group controlPlane. */
-  members: members
+  members: memberList
     .optional()
     .describe(
       'all hosts that can hold the VIP, each with a different priority; default: the group controlPlane, from 100 down',
@@ -62,6 +67,46 @@ export const input = keepalivedSettings.extend({
   ...takeOverShape,
 });
 
-export const keepalivedVars = input.extend({ members });
+type KeepalivedInput = z.output<typeof keepalivedInput>;
+type Members = z.output<typeof memberList>;
 
-export type KeepalivedVars = z.output<typeof keepalivedVars>;
+export const defaultMembers = (inventory: readonly HostView[]): Members =>
+  listControlPlanes(inventory, defaultControlPlaneGroup).map(({ name, address }, index) => ({
+    name,
+    address,
+    priority: defaultPriority(index),
+  }));
+
+/** Rejects settings that would prevent a failover, or that keepalived would silently misread. */
+export function checkVars(
+  vars: KeepalivedInput,
+  host: HostView,
+  inventory: readonly HostView[],
+): readonly Diagnostic[] {
+  const { members = defaultMembers(inventory), vip, weight, authPass } = vars;
+  const priorities = members.map((member) => member.priority);
+  const spread = Math.max(...priorities) - Math.min(...priorities);
+
+  return [
+    ...problemIf(!members.some(({ name }) => name === host.name), {
+      message: `${host.name} is not among the members`,
+      fix: 'list every host that runs this role in members, which defaults to the group controlPlane',
+    }),
+    ...problemIf(new Set(priorities).size < priorities.length, {
+      message: `priorities are not unique: ${priorities.join(', ')}`,
+      fix: 'give each member a different priority',
+    }),
+    ...members.flatMap(({ name, address }) =>
+      problemIf(address === vip, { message: `the VIP ${vip} is the address of ${name}`, fix: 'use an unused address' }),
+    ),
+    // In keepalived.conf, `!` and `#` start a comment and a space ends the value, which would truncate the password.
+    ...problemIf(authPass !== undefined && !/^[\w.+=@%/-]+$/.test(reveal(authPass)), {
+      message: 'authPass contains a character at which keepalived truncates it',
+      fix: 'use letters, digits and . + = @ % / _ -',
+    }),
+    ...problemIf(members.length > 1 && -weight <= spread, {
+      message: `weight ${weight} cannot cause a failover: priorities differ by ${spread}`,
+      fix: `set weight to ${-spread - 1} or less`,
+    }),
+  ];
+}

@@ -32,13 +32,16 @@ export function decideInit(observed: InitState): InitDecision {
 
 function decideFromPeers(observed: InitState): InitDecision | undefined {
   const { name, local, others, assumeNoCluster, externalEtcdHasCluster } = observed;
+
   const all = [{ name, state: local }, ...others];
   const healthy = all.find(({ state }) => state !== undefined && isHealthyControlPlane(state));
   if (healthy !== undefined) return { action: 'nothing', reason: `the cluster is already running on ${healthy.name}` };
+
   const interrupted = others.find(({ state }) => state?.initUnfinished === true);
   if (interrupted !== undefined && !local.initUnfinished) {
     return { action: 'nothing', reason: `the interrupted init on ${interrupted.name} resumes there` };
   }
+
   const unreachable = others.filter((other) => other.state === undefined && !assumeNoCluster.includes(other.name));
   const names = unreachable.map((other) => other.name).join(', ');
   const stacked = externalEtcdHasCluster === undefined;
@@ -51,6 +54,7 @@ function decideFromPeers(observed: InitState): InitDecision | undefined {
       fix: diagnoseFix,
     };
   }
+
   if (names === '') return undefined;
   return {
     action: 'refuse',
@@ -80,14 +84,17 @@ function hasLostData({ local, externalEtcdHasCluster }: InitState): boolean {
 
 function decideFromHost(observed: InitState): InitDecision {
   const { name, local, endpoint, endpointState, externalEtcdHasCluster } = observed;
+
   if (hasLostData(observed))
     return {
       action: 'refuse',
       reason: `${name} is a control-plane node, but etcd does not have the data of its cluster`,
       fix: lostDataFix,
     };
+
   if (local.api === 'ready') return { action: 'resume', reason: resumed };
   if (externalEtcdHasCluster ?? local.etcdData !== undefined) return decideWithEtcdData(observed);
+
   if (!local.resetUnfinished && hasOnlyCaFiles(local.files)) {
     if (endpointState !== 'api') return { action: 'init', reason: 'no cluster exists yet' };
     return {
@@ -96,17 +103,20 @@ function decideFromHost(observed: InitState): InitDecision {
       fix: 'choose another endpoint if a different cluster uses this one, or add the missing hosts to the inventory',
     };
   }
+
   return { action: 'reset-and-init', reason: local.resetUnfinished ? resetInterrupted : initInterrupted };
 }
 
 /** Decides for a host whose etcd holds a cluster while no API server is ready. */
 function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState): InitDecision {
   const stacked = externalEtcdHasCluster === undefined;
+
   if (local.initUnfinished) return { action: 'resume', reason: resumed };
   if (local.resetUnfinished && stacked) return { action: 'reset-and-init', reason: resetInterrupted };
   if (isComplete(local.files, stacked) && !local.resetUnfinished) {
     return { action: 'wait', reason: `the API server on ${name} is not responding` };
   }
+
   if (stacked) {
     return {
       action: 'refuse',
@@ -116,6 +126,7 @@ function decideWithEtcdData({ name, local, externalEtcdHasCluster }: InitState):
         : 'restore that cluster, or back up and remove its etcd data directory, then run again',
     };
   }
+
   return {
     action: 'refuse',
     reason:

@@ -4,6 +4,7 @@ import { queryHosts } from '../../kube/query-hosts.ts';
 import {
   type Context,
   command,
+  type HostView,
   type Probe,
   pkg,
   type Resource,
@@ -16,6 +17,14 @@ import {
 } from '../../lib/index.ts';
 import { abbreviateNames, named, poll } from '../../lib/internal.ts';
 
+/** False if the endpoint is this host's own API server, which does not exist before init. */
+export function usesLoadBalancer(
+  { name, address }: HostView,
+  { endpoint, endpointPort, apiPort }: ClusterSettings,
+): boolean {
+  return endpointPort !== apiPort || (endpoint !== address && endpoint !== name);
+}
+
 /**
  * Checks from every reachable node that the endpoint can work, before kubeadm writes it into the cluster for good.
  * @throws Refused with the nodes that cannot reach it, or TimedOut if an external load balancer does not forward
@@ -24,6 +33,7 @@ export async function checkEndpointReachable(context: Context, vars: ClusterSett
   if (context.check) return;
   if (vars.endpointMode === 'external') return checkExternalBalancer(context, vars);
   if (vars.vip === undefined) return;
+
   const target = `${vars.vip}:${vars.endpointPort}`;
   await requireFromAllNodes(context, vars, sh`socat -u /dev/null ${`TCP:${target},connect-timeout=3`}`, {
     what: `the VIP ${target}`,
@@ -36,6 +46,7 @@ async function checkExternalBalancer(context: Context, vars: ClusterSettings): P
   const endpoint = formatEndpoint(vars);
   const backend = `${context.host.address}:${vars.apiPort}`;
   const test = reachesListener(endpoint);
+
   await context.ensure(pkg(['openssl', 'socat']), listenerStarted(vars.apiPort));
   try {
     await context.ensure(
@@ -64,6 +75,7 @@ async function requireFromAllNodes(
   const results = await queryHosts(context, nodes, (handle) => handle.read(failureProbe(test)));
   const failed = results.filter(({ answer }) => answer !== undefined && answer !== '');
   if (failed.length === 0) return;
+
   const names = abbreviateNames(failed.map(({ host }) => host.name));
   throw refused(`${names} cannot reach ${what}`, { fix, said: failed[0]?.answer ?? '' });
 }

@@ -33,9 +33,11 @@ export async function checkExternalEtcd(
   { etcd, apiServer }: ClusterSettings,
 ): Promise<boolean | undefined> {
   if (etcd.external === undefined) return undefined;
+
   const prefix = apiServer.extraArgs['etcd-prefix'] ?? '/registry';
   const hasCluster = await context.read(etcdHasClusterProbe(etcd.external, prefix));
   if (hasCluster !== undefined || context.check) return hasCluster ?? false;
+
   throw refused('this control-plane node lacks etcdctl or a client certificate for external etcd', {
     fix: 'run the etcd-client role: npx konverge site without --tags, or with --tags etcd-client',
   });

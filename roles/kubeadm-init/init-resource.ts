@@ -1,17 +1,33 @@
+import { randomBytes } from 'node:crypto';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
-import { hostApiServer, isHealthyControlPlane } from '../../kube/control-plane/nodes.ts';
+import { hostApiServer, isHealthyControlPlane, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { printCrashLogs, printKubeletState } from '../../kube/control-plane/static-pod.ts';
 import { staticPodHealthCheck, stopOtherStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { addProtection, hasProtection, isUnprotected } from '../../kube/etcd/protection.ts';
-import { allowLostAndFound, type Machine, validateKubeadmConfig, writeTempConfig } from '../../kube/kubeadm/config.ts';
+import {
+  allowLostAndFound,
+  buildInitConfig,
+  type Machine,
+  validateKubeadmConfig,
+  writeTempConfig,
+} from '../../kube/kubeadm/config.ts';
 import { initPhasesExcept } from '../../kube/kubeadm/init-phases.ts';
 import { writePatches } from '../../kube/kubeadm/patches.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
 import { removeStoredResolver } from '../../kube/kubelet/resolver.ts';
 import { etcdManifest, initMarker, markerDir } from '../../kube/paths.ts';
-import { type Resource, reveal, type Script, type Secret, sh } from '../../lib/index.ts';
+import { type Context, type Resource, reveal, type Script, type Secret, secret, sh } from '../../lib/index.ts';
 import { poll } from '../../lib/internal.ts';
+
+/** Returns the configuration file of `kubeadm init` for this host. */
+export function initConfig({ host, inventory }: Context, settings: ClusterSettings): Secret<{ readonly text: string }> {
+  const controlPlanes = listControlPlanes(inventory, settings.controlPlaneGroup);
+  // kubeadm init always creates a token. This one is short-lived and never shown; each join creates its own.
+  const token = secret(`${randomBytes(3).toString('hex')}.${randomBytes(8).toString('hex')}`);
+
+  return secret({ text: buildInitConfig({ settings, machine: host, controlPlanes, token: reveal(token) }) });
+}
 
 /**
  * Runs `kubeadm init` unless the local API server is ready and kubeadm-config exists. `resume` runs every phase except
@@ -57,6 +73,7 @@ const failWithLogs = (message: string): Script =>
 function bootstrapEtcd(machine: Machine, settings: ClusterSettings, resume: boolean): Script {
   const api = hostApiServer(machine, settings);
   const laterPhases = initPhasesExcept('preflight', 'certs', 'kubeconfig', 'etcd', 'kubelet-start');
+
   return sh`if ! ${hasProtection(etcdManifest)}; then
   ${runKubeadmInit([...(resume ? ['preflight'] : []), laterPhases])}
 fi
@@ -77,6 +94,7 @@ function initScript(machine: Machine, settings: ClusterSettings, resume: boolean
     ...(isStacked ? ['etcd'] : []),
     ...(settings.skipKubeProxy === true ? ['addon/kube-proxy'] : []),
   ];
+
   return sh`${writeTempConfig('init')}
 ${validateKubeadmConfig}
 ${writePatches(settings)}

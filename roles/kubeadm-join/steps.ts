@@ -22,7 +22,6 @@ import {
   type SecretText,
   uploadCertificates,
 } from '../../kube/kubeadm/join-credentials.ts';
-import type { ClusterMembership } from '../../kube/kubeadm/membership.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint, stackedEtcdDataDir } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState, kubeadmStateProbe } from '../../kube/kubeadm/state.ts';
@@ -33,7 +32,6 @@ import {
   type Change,
   type Context,
   command,
-  type HostHandle,
   type Resource,
   refused,
   reveal,
@@ -42,18 +40,13 @@ import {
   sh,
 } from '../../lib/index.ts';
 import { planned, poll } from '../../lib/internal.ts';
+import type { ClusterAccess } from './cluster-access.ts';
 import { discoveryFile, joinScript } from './join-script.ts';
-
-/** The control-plane node through which a host joins, and that node's view of the host. */
-export interface ClusterAccess {
-  readonly via: HostHandle;
-  /** Undefined under `--check` if the cluster does not exist yet. */
-  readonly membership: ClusterMembership | undefined;
-}
+import type { KubeadmJoinVars } from './vars.ts';
 
 export interface JoinContext {
   readonly context: Context;
-  readonly vars: ClusterSettings;
+  readonly vars: KubeadmJoinVars;
   readonly role: HostRole;
   readonly cluster: ClusterAccess;
 }
@@ -65,6 +58,7 @@ export async function runStep(step: JoinStep, join: JoinContext): Promise<void> 
   const via = controlPlaneTarget(cluster.via, vars);
   const members = cluster.membership?.members ?? [];
   const member = findEtcdMember({ ...host, members });
+
   const steps: Record<JoinStep, () => Promise<unknown> | undefined> = {
     'wait-not-ready': () => cluster.via.ensure(waitForNodeNotReady(host.name, via)),
     'remove-member': () => member && removeMember(join, members, member),
@@ -77,6 +71,7 @@ export async function runStep(step: JoinStep, join: JoinContext): Promise<void> 
     'end-cordon': () => cluster.via.ensure(uncordonedNode(host.name, via)),
     mark: () => context.ensure(markControlPlane(host.name, hostApiServer(host, vars), vars)),
   };
+
   await steps[step]();
 }
 
@@ -89,6 +84,7 @@ async function removeMember(join: JoinContext, members: readonly EtcdMember[], m
       fix: 'recover the other etcd members first: `npx konverge status` shows why they are down',
     });
   }
+
   context.note(`etcd: ${sum}`);
   await cluster.via.ensure(removeEtcdMember(member, defineStackedEtcdctl(controlPlaneTarget(cluster.via, vars))));
 }
@@ -98,11 +94,14 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   const { context, vars, role, cluster } = join;
   const { name } = context.host;
   if (context.check) context.note('join credentials (token, CA hash, certificate key) are created only in a real run');
+
   // kubeadm would retry an unreachable endpoint for its whole timeout.
   await context.ensure(waitForEndpointOpen(vars));
+
   if (role === 'control-plane') await copyKeys(context, cluster.via, vars);
   await writeFileSets(context, await listJoinFiles(join));
   await removeStoredResolverVia(cluster.via, vars, hostApiServer(cluster.via.host, vars));
+
   const [created] = await cluster.via.ensure(bootstrapToken(name));
   const token = created.out;
   try {
@@ -116,6 +115,7 @@ async function joinWithCredentials(join: JoinContext): Promise<void> {
   } finally {
     await revoke(join, token);
   }
+
   if (role === 'worker') return;
   if (vars.endpointMode === 'node-local') await checkBackends(context, vars.controlPlaneGroup);
   if (vars.endpointMode === 'external')
@@ -143,6 +143,7 @@ async function buildJoinInput(
 ): Promise<JoinInput> {
   const caPem = cluster.membership?.caPem ?? '';
   const hasDiscoveryFile = await cluster.via.read(refusesAnonymousProbe(hostApiServer(cluster.via.host, vars)));
+
   const config = buildJoinConfig({
     settings: vars,
     machine: context.host,
@@ -151,6 +152,7 @@ async function buildJoinInput(
     discoveryFile: hasDiscoveryFile ? discoveryFile : undefined,
     ...(key === undefined ? {} : { certificateKey: reveal(key) }),
   });
+
   const text = hasDiscoveryFile ? `${buildDiscoveryKubeconfig(vars, caPem, reveal(token))}\n${config}` : config;
   return { stdin: secret({ text }), hasDiscoveryFile };
 }
@@ -178,6 +180,7 @@ function joinedNode(
 ): Resource<KubeadmState | undefined> {
   const changes: readonly Change[] = [{ path: 'cluster', to: `join ${formatEndpoint(settings)} as ${role}` }];
   if (input === undefined) return planned('kubeadm-join', machine.name, changes);
+
   return {
     kind: 'kubeadm-join',
     id: machine.name,
@@ -202,6 +205,7 @@ function registeredKubelet({ context, vars, cluster }: JoinContext): Resource<un
   const dependency = mayBeStarted && { dependsOn: 'whether kubelet-config starts the kubelet' };
   const registered = sh`[ "$(systemctl is-active kubelet)" = active ] &&
   [ -n "$(${printNodeIfExists(name, { kubectl: kubectlAsKubelet, output: 'name' })})" ]`;
+
   return withDiagnosis({ programs: ['containerd', 'kubelet'], seconds: 180 }, (seconds) =>
     command(`restart the kubelet to register Node ${name}`, {
       changes: [{ path: 'kubelet', to: 'restart and register the Node', ...dependency }],
@@ -218,6 +222,7 @@ function markControlPlane(name: string, api: ApiServer, settings: ClusterSetting
   const label = 'node-role.kubernetes.io/control-plane';
   const customTaints = settings.taints?.map(({ key, value, effect }) => `${key}=${value ?? ''}:${effect}`);
   const taints = customTaints ?? [`${label}:NoSchedule`];
+
   return command(`mark Node ${name} as control plane`, {
     unless: sh`${defineKubectl(api)}
 labels=$(${printNode(name, { output: 'jsonpath={.metadata.labels}' })}) || exit 1

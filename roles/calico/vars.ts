@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { type CalicoVars, calicoVars } from '../../kube/calico/vars.ts';
+import { type CalicoVars, calicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
 import {
   type catalogueKeys,
   fromCatalogue,
@@ -8,7 +8,6 @@ import {
   unknownVersion,
   withVersion,
 } from '../../kube/downloads/defaults.ts';
-import { usesUpstreamCalico } from '../../kube/downloads/mirrors.ts';
 import { chooseCatalogue } from '../../kube/downloads/release.ts';
 import {
   calicoManifestName,
@@ -18,8 +17,9 @@ import {
 } from '../../kube/downloads/sources.ts';
 import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { defaultPodSubnet } from '../../kube/subnet.ts';
-import type { Context } from '../../lib/index.ts';
-import { withVariant } from './deprecated.ts';
+import type { Context, Diagnostic, HostView } from '../../lib/index.ts';
+import { problemIf } from '../../lib/internal.ts';
+import { ownSourceDefaults, withVariant } from './compat.ts';
 
 const { shape } = calicoVars;
 
@@ -45,6 +45,7 @@ export interface ParsedVars extends CalicoVars {
 
 type GivenVars = Omit<z.output<typeof input>, keyof typeof catalogueKeys>;
 
+/** The vars that the role accepts. Add a var in kube/calico/vars.ts; this schema only derives the omitted ones. */
 export const calicoInput = input.transform(
   fromCatalogue(
     (given, catalogue): ParsedVars => ({
@@ -54,7 +55,7 @@ export const calicoInput = input.transform(
   ),
 );
 
-/** Returns the vars with the release to install, like `chooseRelease`. */
+/** Returns the vars with the release to install, which may be the one that the cluster runs. */
 export async function chooseCalico(context: Context, { defaults, ...vars }: ParsedVars): Promise<CalicoVars> {
   if (defaults === undefined) return vars;
   const chosen = await chooseCatalogue('calico', context, defaults.catalogue);
@@ -66,18 +67,37 @@ function complete(vars: GivenVars, catalogue: SourceVars): CalicoVars {
   const release = { ...withVersion(catalogue, 'calico', version), calico: vars };
   const source = vars.source ?? findCalicoManifest(release);
   if (source === undefined) throw unknownVersion(`${calicoManifestName(release)}-${version}`, "'SHA256'");
-  // A caller with its own source keeps the defaults of `calicoVars`: other values would restart its Calico.
-  const hasSource = vars.source !== undefined;
-  const registries =
-    hasSource && usesUpstreamCalico(catalogue)
-      ? { imageRegistry: shape.imageRegistry.parse(undefined) }
-      : calicoRegistries(release);
+
+  const earlier = vars.source === undefined ? undefined : ownSourceDefaults(catalogue);
+  const registries = earlier?.registries ?? calicoRegistries(release);
+
   return withVariant({
     ...(vars.imageRegistry === undefined && registries),
     ...vars,
     version,
     source,
     imageRegistry: vars.imageRegistry ?? registries.imageRegistry,
-    hostPlugins: vars.hostPlugins ?? (hasSource ? [] : [...listReleasePlugins(catalogue.versions.cniPlugins)]),
+    hostPlugins: vars.hostPlugins ?? earlier?.hostPlugins ?? [...listReleasePlugins(catalogue.versions.cniPlugins)],
   });
+}
+
+export function checkVars(vars: CalicoVars, _host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
+  const { source, variant, encapsulation, mode, typhaReplicas } = vars;
+
+  return [
+    ...source.urls
+      .filter((url) => /\/(master|main|blob)\//.test(url))
+      .map((url) => ({
+        message: `source.urls: ${url} points to a branch or a web page`,
+        fix: 'use the raw file of a release tag',
+      })),
+    ...problemIf(encapsulation === 'vxlan' && mode === 'Never', {
+      message: 'mode Never requires BGP routing, which is disabled with vxlan',
+      fix: 'use mode Always or CrossSubnet',
+    }),
+    ...problemIf(variant === 'typha' && typhaReplicas > Math.max(inventory.length, defaultTyphaReplicas), {
+      message: `typhaReplicas is ${typhaReplicas}, but each replica needs its own host`,
+      fix: `set it to ${inventory.length} or less`,
+    }),
+  ];
 }

@@ -1,0 +1,18 @@
+// What this role keeps for programs that were written for earlier releases.
+
+import type { ZodType } from 'zod';
+import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
+import type { Role } from '../../lib/index.ts';
+import { backendList, haproxyInput } from './vars.ts';
+
+export const haproxyVars = haproxyInput.extend({ backends: backendList });
+
+/** Publishes the role with `haproxyVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
+export const withEarlierSchema = <Input extends ZodType>(
+  role: Role<Input>,
+): RoleWithDefaults<typeof haproxyVars, Input> => withDefaults(haproxyVars, role);
+
+export {
+  /** @deprecated Internal. */ returnToService as backInService,
+  /** @deprecated Internal. */ takeOutOfService as outOfService,
+} from '../../kube/control-plane/out-of-service.ts';

@@ -1,0 +1,16 @@
+// What this role keeps for programs that were written for earlier releases.
+
+import type { ZodType } from 'zod';
+import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
+import type { Role } from '../../lib/index.ts';
+import { kubeadmJoinVars } from './vars.ts';
+
+/** Publishes the role with `kubeadmJoinVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
+export const withEarlierSchema = <Input extends ZodType>(
+  role: Role<Input>,
+): RoleWithDefaults<typeof kubeadmJoinVars, Input> => withDefaults(kubeadmJoinVars, role);
+
+export {
+  /** @deprecated Internal. */ bootstrapToken,
+  /** @deprecated Internal. */ revokeJoinCredentials as joinDataRevoked,
+} from '../../kube/kubeadm/join-credentials.ts';

@@ -51,7 +51,9 @@ async function startCluster(context: Context, vars: KubeadmInitVars): Promise<vo
     case 'wait':
       return waitAndRetry(context, vars, decision.reason);
     default:
-      context.note(`${decision.action.replaceAll('-', ' ')}: ${decision.reason}`);
+      // That no cluster exists is no longer true at the end of a real run.
+      if (context.check || decision.action !== 'init')
+        context.note(`${decision.action.replaceAll('-', ' ')}: ${decision.reason}`);
       return runInit(context, vars, decision.action);
   }
 }

@@ -2,6 +2,7 @@ import { waitForApiServer, waitForNodeRegistered, waitForStackedEtcd } from '../
 import { controlPlaneTarget, getHostRole, hostApiServer, readKubeadmState } from '../../kube/control-plane/nodes.ts';
 import { returnToService } from '../../kube/control-plane/out-of-service.ts';
 import { awaitsRepair } from '../../kube/drift/node-state.ts';
+import { isFirstJoin } from '../../kube/kubeadm/decide-join.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
@@ -46,7 +47,7 @@ async function joinCluster(context: Context, vars: KubeadmJoinVars): Promise<voi
 
   // A new host has one step, `join`. The others repair a damaged or half-joined one; see steps.ts.
   const hasSteps = decision.steps.length > 0;
-  if (hasSteps) context.note(decision.why);
+  if (hasSteps && (context.check || !isFirstJoin(decision))) context.note(decision.why);
   for (const step of decision.steps) await runStep(step, join);
   if (local.joinUnfinished && !decision.steps.includes('join')) await context.ensure(absent(joinMarker));
 

@@ -210,6 +210,11 @@ describe('kubeadm-init', () => {
     expect(await token()).not.toBe(await token());
   });
 
+  test('says that no cluster exists only with --check, where that stays true', async () => {
+    expect((await run('mn01', { hosts: allClean })).notes).toEqual([]);
+    expect((await run('mn01', { hosts: allClean, check: true })).notes).toContain('init: no cluster exists yet');
+  });
+
   test('does nothing on a wiped first node if the others have the cluster', async () => {
     const hosts = { mn01: '', mn02: kubeadmStateOutput.controlPlane, mn03: kubeadmStateOutput.controlPlane };
     expect((await run('mn01', { hosts })).said()).toEqual([]);

@@ -106,6 +106,13 @@ test('a clean control-plane node joins through another one', async () => {
   expect(result.said()).toEqual([...joinSteps, ...waits]);
 });
 
+test('says that the host has not joined only with --check, where that stays true', async () => {
+  const scenario = { hosts: { ...others, mn02: kubeadmStateOutput.bare }, cluster: membershipOutput({ members }) };
+  const note = 'the host has not joined the cluster yet';
+  expect((await run('mn02', scenario)).notes).not.toContain(note);
+  expect((await run('mn02', { ...scenario, check: true })).notes).toContain(note);
+});
+
 test.each(['mn01', 'mn03'])('another node is used if etcd on %s cannot be queried', async (broken) => {
   const fake = fakeHosts({
     hosts: inventory,

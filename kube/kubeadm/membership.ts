@@ -23,12 +23,16 @@ interface MembershipQuery {
   /** The control-plane node to query. */
   readonly via: NamedApiServer;
   readonly etcd: boolean;
+  /** Default: true. Without it, etcd is only asked for its list, and no member counts as healthy. */
+  readonly health?: boolean;
   /** A few names that include `about`. Only these Nodes are read, instead of all. */
   readonly among?: readonly string[] | undefined;
 }
 
 /** Fails with ProbeFailed if the API or etcd does not respond, so that an outage never reads as "not a member". */
-export function membershipProbe({ about, via, etcd, among }: MembershipQuery): Probe<ClusterMembership> {
+export function membershipProbe(query: MembershipQuery): Probe<ClusterMembership> {
+  const { about, via, etcd, health = true, among } = query;
+
   // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
   const fail = sh`{ e member list -w json; exit 1; }`;
@@ -46,7 +50,7 @@ nodes=$(api_get ${among.map(nodePath)})`;
 ${nodes} || exit 1
 printf %s "$nodes"`,
     members: etcd ? members : sh``,
-    health: etcd ? sh`e endpoint health --cluster -w json 2>/dev/null` : sh``,
+    health: etcd && health ? sh`e endpoint health --cluster -w json 2>/dev/null` : sh``,
     hash: sh`sha256sum <${caFile}`,
     ca: sh`cat ${caFile}`,
   };

@@ -11,6 +11,7 @@ import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.
 import type { HostRole, KubeadmState } from '../../kube/kubeadm/state.ts';
 import { tryConnect } from '../../kube/query-hosts.ts';
 import { type Context, type HostHandle, KonvergeError, refused } from '../../lib/index.ts';
+import { isComplete } from './host-state.ts';
 
 /** The control-plane node through which a host joins, and that node's view of the host. */
 export interface ClusterAccess {
@@ -32,6 +33,8 @@ export async function queryCluster(
 ): Promise<ClusterAccess | undefined> {
   const { name } = context.host;
   const etcd = role === 'control-plane' && etcdTopology(vars) === 'stacked';
+  // The health of the members matters only before one is replaced, which happens to no complete node.
+  const health = !isComplete(local, role, vars);
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup).map((host) => host.name);
   // Registered workers usually change nothing, and then share one list. Each join would make that list outdated.
   const workers = local.node === undefined ? [name] : undefined;
@@ -41,7 +44,7 @@ export async function queryCluster(
   // The host itself is tried last, because only another node can confirm that both are in the same cluster.
   for await (const via of healthyControlPlanes(context, vars, name)) {
     try {
-      const query = { about: name, via: controlPlaneTarget(via, vars), etcd, among };
+      const query = { about: name, via: controlPlaneTarget(via, vars), etcd, health, among };
       return { via, membership: await via.read(membershipProbe(query)) };
     } catch (error) {
       // The API server responds but its etcd pod cannot be queried: containerd or the kubelet is down on that node.

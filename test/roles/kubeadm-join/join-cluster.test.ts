@@ -113,6 +113,23 @@ test('says that the host has not joined only with --check, where that stays true
   expect((await run('mn02', { ...scenario, check: true })).notes).toContain(note);
 });
 
+test.each([
+  ['a joined node', kubeadmStateOutput.controlPlane, false],
+  ['a clean node', kubeadmStateOutput.bare, true],
+])('etcd is asked for the health of its members only if one may be replaced: %s', async (_, state, isAsked) => {
+  const outputs = answer({ ...others, mn02: state }, membershipOutput({ members }));
+  const scripts: string[] = [];
+  const fake = fakeHosts({
+    hosts: inventory,
+    answer(name, script) {
+      if (script.includes('# probe membership')) scripts.push(script);
+      return outputs(name, script);
+    },
+  });
+  await fake.run(kubeadmJoin(clusterInput({ version: '1.29.6' })), 'mn02', { check: true });
+  expect(scripts.map((script) => script.includes('endpoint health'))).toEqual([isAsked]);
+});
+
 test.each(['mn01', 'mn03'])('another node is used if etcd on %s cannot be queried', async (broken) => {
   const fake = fakeHosts({
     hosts: inventory,

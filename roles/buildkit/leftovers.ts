@@ -1,7 +1,7 @@
 // A disabled BuildKit stays installed, but keeps no proxy password that was removed from the vars.
 
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
-import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
+import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
 import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
 import { rollbackDir, sections, undoRecord, withQuery } from '../../lib/internal.ts';

@@ -1,7 +1,7 @@
 // Removes the registries and passwords that were removed from the vars.
 
 import { configPath } from '../../kube/containerd/directories.ts';
-import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/dropped.ts';
+import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
 import { type AnyResource, type Context, command, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { named, type RecordEntry, undoRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
 import { registryFolder } from './config.ts';

@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { loginsSchema, registriesSchema } from '../../kube/containerd/registry-vars.ts';
 import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
-import { undoDroppedShape } from '../../kube/host/dropped.ts';
+import { undoDroppedShape } from '../../kube/host/leftovers.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';

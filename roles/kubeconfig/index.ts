@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { userKubeconfig } from '../../kube/certificates/user-kubeconfig.ts';
 import { checkHostInGroup } from '../../kube/control-plane/nodes.ts';
-import { undoDroppedShape } from '../../kube/host/dropped.ts';
+import { undoDroppedShape } from '../../kube/host/leftovers.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, fields } from '../../lib/index.ts';
 import { recordedUsers, removeLeftoverUsers } from './leftovers.ts';

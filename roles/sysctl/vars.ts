@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { undoDroppedShape } from '../../kube/host/dropped.ts';
+import { undoDroppedShape } from '../../kube/host/leftovers.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { type Diagnostic, fields } from '../../lib/index.ts';
 import { problemIf, sysctlKey, warn } from '../../lib/internal.ts';

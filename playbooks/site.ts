@@ -72,7 +72,10 @@ import type { inventory } from '../hosts.ts';
 const stopOnFailure = { anyErrorsFatal: true } as const;
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** See docs/extending/playbooks.md. */
+/**
+ * The places where a project adds plays without editing this file: see docs/extending/playbooks.md. `beforeKubernetes`
+ * also precedes etcd and the container runtime.
+ */
 const points = extensionPoints({ plays: ['beforePreflight', 'beforeKubernetes', 'afterCluster'] });
 
 /** Builds and verifies a cluster. Changes nothing on a cluster that is already up to date. */
@@ -82,6 +85,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const { all, group } = cluster;
     const controlPlane = group('controlPlane');
     const nodes = group('controlPlane', 'workers');
+    // One function for each built-in role, which returns that role's vars for a host.
     const vars = roleVars(group, '.', cluster.leaving);
     const addons = addonSteps(nodes, cluster.folder, cluster.isSelected);
     const drift = driftSteps(vars);
@@ -151,7 +155,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ),
 
       // Settings that a node receives when it joins
-      // The role tries a change on one node first.
+      // kubelet-config tries a change on one node first.
       play('Update kubelet configuration', nodes, [configureKubelet(vars, 'node').when(isWorker)], stopOnFailure),
       play(
         'Store the kubelet configuration in the cluster',
@@ -166,7 +170,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
         ...addons.stages.beforeNetwork.map(keepInstalled),
         coredns.for(vars.coredns),
         drift.noteObjects,
-        // Runs calico, unless `network.plugin` selects another plugin.
+        // Runs calico, unless `network.plugin` selects another plugin. `keepInstalled` is explained below.
         ...networkSteps.map(keepInstalled),
       ]),
       encryptionPlay('prepare', cluster),
@@ -229,7 +233,7 @@ export const site = points.playbook<typeof inventory, 'etcd' | 'workers'>(
   },
 );
 
-// The steps of these plays. `keepInstalled` keeps the release of a running cluster if its version is not set.
+// The steps of these plays. With `keepInstalled`, a running cluster keeps its version of a program unless the vars set one.
 
 type RoleVars = ReturnType<typeof roleVars>;
 type ClusterStep = Step<ClusterVars>;

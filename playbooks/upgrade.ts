@@ -60,7 +60,10 @@ import type { inventory } from '../hosts.ts';
 const stopOnFailure = { anyErrorsFatal: true } as const;
 const oneAtATime = { serial: 1, anyErrorsFatal: true } as const;
 
-/** See docs/extending/playbooks.md. */
+/**
+ * The places where a project adds plays and steps without editing this file: see docs/extending/playbooks.md.
+ * `beforeNode` precedes a node's drain, and `afterNode` follows its uncordon.
+ */
 const points = extensionPoints({ plays: ['beforeUpgrade', 'afterUpgrade'], steps: ['beforeNode', 'afterNode'] });
 
 /** Upgrades an existing cluster to the versions in the vars. See docs/operations/upgrade.md. */
@@ -75,6 +78,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
     const vars = roleVars(group, folder);
     const addons = addonSteps(nodes, folder, cluster.isSelected);
     const downloads = stepsWithDownloads(vars, addons);
+    // The last step waits until the node's workloads have recovered.
     const nodeUpgrade = [...added.beforeNode, ...upgradeNode(vars), ...added.afterNode, drainGateStep];
 
     return [
@@ -171,6 +175,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 );
 
 // The steps of these plays. With `keepNewer`, a version that is not set replaces only an older release.
+// Only the built-in roles that install or compare versions need it.
 
 type RoleVars = ReturnType<typeof roleVars>;
 type ClusterStep = Step<ClusterVars>;
@@ -179,7 +184,7 @@ type Nodes = Pick<Cluster<'controlPlane' | 'workers', ClusterVars>, 'group' | 'i
 /** Like kubeadm for stacked etcd, an upgrade leaves external etcd with certificates for a year or their whole lifetime. */
 const renewBelow = 364;
 
-/** The node stays drained while the runtime is replaced; kubelet-upgrade uncordons it. */
+/** A node is drained only if it is outdated, and stays so while the runtime is replaced. kubelet-upgrade uncordons it. */
 function upgradeNode(vars: RoleVars): readonly ClusterStep[] {
   return [
     keepNewer(nodeDrained.for(vars.nodeDrained)),

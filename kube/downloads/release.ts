@@ -77,7 +77,7 @@ interface CommonOptions {
   readonly name: RoleName;
   /** Exits 0 if konverge has installed the role. Default: the host has the receipt of its archive. */
   readonly isOwn?: Script;
-  /** The strict level from which the role refuses to replace somebody's files. Default: 2. */
+  /** The strict level from which the role refuses to replace files that konverge did not write. Default: 2. */
   readonly takeoverLevel?: 2 | 3;
 }
 
@@ -98,16 +98,20 @@ interface MemberOptions<Vars> extends CommonOptions {
   readonly showsVersion?: boolean;
 }
 
+export interface InstallOptions {
+  /** The role's other files, which the `takeover` protects too. `install` does not write them. */
+  readonly takeoverOf?: readonly AnyResource[];
+  /** Resources that go between the download tools and the programs. */
+  readonly beforePrograms?: readonly AnyResource[];
+}
+
 export interface Release<Vars> {
   /** The role's vars, with the version that this host gets. */
   readonly vars: Vars;
   /** The resource that writes the programs, for `restartOn`. `install` includes it. */
   readonly programs: AnyResource;
-  /**
-   * Returns what to ensure: the `takeover` of the programs and of the role's other `files`, the download tools,
-   * `beforePrograms`, and the programs. The role ensures `files` afterwards.
-   */
-  install(files?: readonly AnyResource[], beforePrograms?: readonly AnyResource[]): readonly AnyResource[];
+  /** Returns what to ensure: the `takeover` of the programs, the download tools, and the programs. */
+  install(options?: InstallOptions): readonly AnyResource[];
 }
 
 /**
@@ -115,7 +119,7 @@ export interface Release<Vars> {
  * @example
  * ```ts
  * const release = await prepareRelease(context, vars, { name: 'crictl', members: ['crictl'] });
- * await ensure(release.install([config]), config);
+ * await ensure(release.install({ takeoverOf: [config] }), config);
  * ```
  */
 export async function prepareRelease<Vars extends ReleaseVars & ToolVars>(
@@ -132,8 +136,8 @@ export async function prepareRelease<Vars extends ReleaseVars & ToolVars>(
   return {
     vars,
     programs,
-    install: (files = [], beforePrograms = []) => [
-      takeoverAtLevel(takeoverLevel, name, { of: [programs, ...files], allow: vars.takeOver, isOwn }),
+    install: ({ takeoverOf = [], beforePrograms = [] } = {}) => [
+      takeoverAtLevel(takeoverLevel, name, { of: [programs, ...takeoverOf], allow: vars.takeOver, isOwn }),
       ...downloadTools(vars),
       ...beforePrograms,
       programs,

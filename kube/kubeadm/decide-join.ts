@@ -111,8 +111,8 @@ function planJoin(state: JoinState, member: EtcdMember | undefined): JoinDecisio
 
 const notJoined = 'the host has not joined the cluster yet';
 
-/** Whether the host is new. The other reasons are in the past tense, so that they stay true after the steps. */
-export const isFirstJoin = (decision: JoinDecision): boolean =>
+/** Whether the host is clean, and the cluster does not know its name. The other reasons are in the past tense, so that they stay true after the steps. */
+export const isNewHost = (decision: JoinDecision): boolean =>
   decision.refuse === undefined && decision.why === notJoined;
 
 function describeJoinReason(state: JoinState, member: EtcdMember | undefined, isClean: boolean): string {

@@ -36,4 +36,4 @@ rm -f ${config} ${flags} && rmdir ${earlierCopies}`,
 });
 
 /** It is temporary, because a saved plan would refuse it as a change. */
-export const earlierRollbackFinished: AnyResource = { ...finished, effect: 'temporary' };
+export const finishLegacyRollback: AnyResource = { ...finished, effect: 'temporary' };

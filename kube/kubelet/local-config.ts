@@ -14,7 +14,7 @@ import { oneShot } from '../one-shot.ts';
 import { initMarker, joinMarker, kubeletConf, kubeletService, kubeletConfig as path, resetMarker } from '../paths.ts';
 import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
 import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
-import { earlierCopies, earlierRollbackFinished } from './earlier-rollback.ts';
+import { earlierCopies, finishLegacyRollback } from './earlier-rollback.ts';
 import { componentFiles, flagsFile, parseFlagsFile, unusedFilesAbsent } from './files.ts';
 import { planKubeletConfig, planKubeletFlags } from './plan.ts';
 import { systemdResolvConf } from './resolver.ts';
@@ -64,7 +64,7 @@ async function readLocalConfig({ ensure, read }: Context): Promise<LocalConfig |
   const current = await read(localConfigProbe);
   if (current?.present.includes(earlierCopies) !== true) return current;
 
-  await ensure(earlierRollbackFinished);
+  await ensure(finishLegacyRollback);
   return read(localConfigProbe);
 }
 

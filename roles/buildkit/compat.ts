@@ -1,4 +1,5 @@
-// What this role keeps for programs that were written for earlier releases.
+// What this role keeps for programs that were written for earlier releases: their schema, and the vars that select
+// their behavior.
 
 import type { ZodType } from 'zod';
 import { catalogueKeys } from '../../kube/downloads/defaults.ts';
@@ -14,12 +15,12 @@ export const buildkitVars = input
   .omit(catalogueKeys)
   .extend({ ...buildkitSettings.shape, version: input.shape.version.unwrap() });
 
-/** Publishes the role with `buildkitVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `buildkitVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof buildkitVars, Input> => withDefaults(buildkitVars, role);
 
-/** Programs from before `version` was optional rely on the default of `buildkitSettings`, which is false. */
+/** Programs from before `version` was optional rely on the default of `buildkitVars`, which is false. */
 export function isEnabledByDefault(version: string | undefined): boolean {
   if (version === undefined) return true;
   reportMistake({
@@ -69,7 +70,7 @@ export async function removeLeftoversIfAsked(context: Context, { proxy, undoDrop
 type RecordUpdates = Readonly<Record<'before' | 'after', readonly AnyResource[]>>;
 
 /** Only `undoDropped` records the proxy's file. Its entry is dropped last, because a rollback may restore the file. */
-export function recordProxyFile({ undoDropped }: GivenVars, usesProxyFile: boolean): RecordUpdates {
+export function proxyRecordUpdates({ undoDropped }: GivenVars, usesProxyFile: boolean): RecordUpdates {
   if (undoDropped === undefined) return { before: [], after: [] };
   return usesProxyFile ? { before: [proxyFileRecorded()], after: [] } : { before: [], after: [proxyFileForgotten()] };
 }

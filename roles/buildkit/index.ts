@@ -1,7 +1,7 @@
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { prepareRelease } from '../../kube/downloads/release.ts';
 import { absent, defineRole, file, service, sh, unit, waitFor, withRollback } from '../../lib/index.ts';
-import { choosePullSettings, recordProxyFile, removeLeftoversIfAsked, withEarlierSchema } from './compat.ts';
+import { choosePullSettings, proxyRecordUpdates, removeLeftoversIfAsked, withCompatSchema } from './compat.ts';
 import { address, configPath, proxyFile, unitName } from './paths.ts';
 import { translateRegistries } from './registries.ts';
 import { findProblems, schema } from './schema.ts';
@@ -9,7 +9,7 @@ import { findProblems, schema } from './schema.ts';
 const role = defineRole({
   name: 'buildkit',
   dir: import.meta.dirname,
-  // vars.ts declares the vars, and schema.ts completes them.
+  // vars.ts declares the vars, and schema.ts adds the release and the mirrors of an offline bundle.
   vars: schema,
   refuse: findProblems,
   async run(context, vars) {
@@ -32,14 +32,16 @@ const role = defineRole({
       unit(unitName, { content: template('buildkit.service.ejs', { address, config: configPath, ...proxy }) }),
     ];
     const usesProxyFile = proxy.files.length > 0;
-    const record = recordProxyFile(vars, usesProxyFile);
+    // The host's record says whether the proxy's file is konverge's, so that a later run may remove it.
+    const record = proxyRecordUpdates(vars, usesProxyFile);
 
     await ensure(
-      release.install(files, record.before),
+      release.install({ takeoverOf: files, beforePrograms: record.before }),
       withRollback(
         files,
         !usesProxyFile && absent(proxyFile),
         service(unitName, { enabled: true, running: true, restartOn: [release.programs, ...files] }),
+        // A worker is BuildKit's backend, here containerd.
         waitFor('buildkitd has a worker', {
           until: sh`buildctl --addr ${address} debug workers`,
           seconds: 60,
@@ -52,7 +54,7 @@ const role = defineRole({
 });
 
 /** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
-export const buildkit = withEarlierSchema(role);
+export const buildkit = withCompatSchema(role);
 
 export { buildkitVars } from './compat.ts';
 export { buildkitSettings } from './vars.ts';

@@ -6,6 +6,7 @@ import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';
 
+/** The role's vars. Add a var here. */
 export const input = z.strictObject({
   /** Default: true, unless `version` is set. `false` skips the role, and uninstalls nothing. */
   enabled: z
@@ -30,6 +31,7 @@ export const input = z.strictObject({
 
 export type GivenVars = z.output<typeof input>;
 
+/** The section `buildkit` of a cluster's vars. Also list a var here if a cluster may set it. */
 export const buildkitSettings = z.strictObject({
   enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
   namespace: input.shape.namespace,

@@ -11,8 +11,8 @@ import type { SourceVars } from '../../kube/downloads/sources.ts';
 import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
 import type { Context, Role } from '../../lib/index.ts';
 
-/** Publishes the role with `calicoVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `calicoVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof calicoVars, Input> => withDefaults(calicoVars.overwrite(withVariant), role);
 

@@ -5,7 +5,7 @@ import { type CalicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { type Context, defineRole, download } from '../../lib/index.ts';
-import { waitIfLegacy, withEarlierSchema } from './compat.ts';
+import { waitIfLegacy, withCompatSchema } from './compat.ts';
 import { prepareChange } from './running-calico.ts';
 import { calicoInput, checkVars, chooseCalico } from './vars.ts';
 
@@ -46,7 +46,7 @@ const role = defineRole({
  * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
  * applies the manifest. The network-ready role waits for the pods to start.
  */
-export const calico = withEarlierSchema(role);
+export const calico = withCompatSchema(role);
 
 function noteCappedReplicas(context: Context, vars: CalicoVars, replicas: number): void {
   const isChosen = vars.noteCappedReplicas ?? vars.typhaReplicas !== defaultTyphaReplicas;

@@ -13,6 +13,7 @@ interface Sources {
 export const hasSources = ({ servers, pools, extra = '' }: Sources): boolean =>
   servers.length + pools.length > 0 || /^[ \t]*(?:server|pool|peer|refclock|sourcedir|confdir|include)\s/im.test(extra);
 
+/** The section `chrony` of a cluster's vars. Add a var here if a cluster may set it. */
 export const chronySettings = z
   .strictObject({
     /** Names, or IPv4 or IPv6 addresses. */

@@ -12,8 +12,8 @@ import { recordedRegistries, removeLeftoverRegistries, withoutPasswordsInBackups
 import { unitName } from './unit.ts';
 import { type ContainerdVars, containerdVars } from './vars.ts';
 
-/** Publishes the role with `containerdVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `containerdVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof containerdVars, Input> => withDefaults(containerdVars, role);
 
@@ -22,7 +22,7 @@ interface Leftovers {
   /** Records the hosts.toml files, and goes before them. */
   readonly record: readonly AnyResource[];
   /** Returns config.toml's resource, which also removes the passwords from its backups. */
-  withCleanBackups(config: AnyResource): AnyResource;
+  withoutPasswordsInBackups(config: AnyResource): AnyResource;
   /** Removes the hosts.toml files of other registries. */
   remove(context: Context): Promise<void>;
 }
@@ -30,11 +30,11 @@ interface Leftovers {
 /** Without `undoDropped`, leftovers stay on the host, and nothing is recorded. */
 export function trackLeftovers({ undoDropped }: ContainerdVars, hostsFiles: readonly AnyResource[]): Leftovers {
   if (undoDropped === undefined)
-    return { record: [], withCleanBackups: (config) => config, remove: () => Promise.resolve() };
+    return { record: [], withoutPasswordsInBackups: (config) => config, remove: () => Promise.resolve() };
 
   return {
     record: [recordedRegistries(hostsFiles)],
-    withCleanBackups: withoutPasswordsInBackups,
+    withoutPasswordsInBackups,
     remove: (context) => removeLeftoverRegistries(context, hostsFiles, undoDropped),
   };
 }
@@ -75,7 +75,7 @@ ${isHealthy} || { systemctl reset-failed ${unitName}; systemctl restart ${unitNa
 });
 
 /** 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them. */
-export const earlierRollbackFinished: AnyResource = {
+export const finishLegacyRollback: AnyResource = {
   ...finished,
   // A saved plan would refuse it as a change.
   effect: 'temporary',

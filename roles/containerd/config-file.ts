@@ -97,7 +97,7 @@ function cgroupDriverTables(extra: Table, version: ConfigVersion): readonly Tabl
 }
 
 /** Refuses a configuration that, with its imports, lacks a setting that Kubernetes needs. */
-export function suitsKubernetes(facts: Facts, vars: ContainerdVars, config: AnyResource): AnyResource {
+export function checkKubernetesSettings(facts: Facts, vars: ContainerdVars, config: AnyResource): AnyResource {
   const mount = findRootMount(vars);
   const required = [
     ...requiredSettings(configVersion(vars.version) ?? 2, vars.sandboxImage),

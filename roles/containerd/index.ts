@@ -2,8 +2,8 @@ import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { prepareRelease } from '../../kube/downloads/release.ts';
 import { defineRole, service, unit, withRollback } from '../../lib/index.ts';
-import { earlierRollbackFinished, trackLeftovers, withEarlierSchema } from './compat.ts';
-import { configFile, suitsKubernetes } from './config-file.ts';
+import { finishLegacyRollback, trackLeftovers, withCompatSchema } from './compat.ts';
+import { checkKubernetesSettings, configFile } from './config-file.ts';
 import { waitForCri } from './cri.ts';
 import { noteMirrorPaths, noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { findProblems, preconditions, schema } from './schema.ts';
@@ -14,22 +14,23 @@ const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
 const role = defineRole({
   name: 'containerd',
   dir: import.meta.dirname,
-  // vars.ts declares the vars, and schema.ts completes them.
+  // vars.ts declares the vars, and schema.ts adds the release, the pause image and the mirrors of an offline bundle.
   vars: schema,
   refuse: findProblems,
-  async run(context, given) {
+  async run(context, requested) {
     const { facts, ensure } = context;
-    const release = await prepareRelease(context, given, { name: 'containerd', members });
+    const release = await prepareRelease(context, requested, { name: 'containerd', members });
     // The configuration depends on the version that this host gets.
     const { vars } = release;
     noteMirrorPaths(context, vars);
 
     // containerd reads these files at each pull.
     const hostsFiles = registryFiles(context, vars);
+    // With `undoDropped`, the registries and passwords that were removed from the vars go from the host too.
     const leftovers = trackLeftovers(vars, hostsFiles);
 
     // It reads these only when it starts.
-    const config = leftovers.withCleanBackups(configFile(context, vars));
+    const config = leftovers.withoutPasswordsInBackups(configFile(context, vars));
     const proxy = proxyEnvironment(vars.proxy);
     const unitFile = unit(unitName, { content: renderUnit(context, vars) });
     const startupFiles = [config, unitFile, ...proxy.files];
@@ -38,22 +39,23 @@ const role = defineRole({
     await ensure(
       preconditions(vars),
       // The programs are not rolled back, because a newer containerd may have migrated its data.
-      release.install([...startupFiles, ...hostsFiles]),
+      release.install({ takeoverOf: [...startupFiles, ...hostsFiles] }),
       leftovers.record,
       hostsFiles,
-      earlierRollbackFinished,
+      finishLegacyRollback,
       withRollback(
         config,
         proxy.files,
         unitFile,
-        suitsKubernetes(facts, vars, config),
+        checkKubernetesSettings(facts, vars, config),
+        // Otherwise, a restart of containerd could restart pods.
         restoredCgroups(restartOn),
         service(unitName, { enabled: true, running: true, restartOn }),
         waitForCri,
       ),
     );
 
-    // Until now, a rollback may have needed the proxy's file.
+    // Removes files with credentials. This follows withRollback, which may need the proxy's file.
     await ensure(noUnusedCredentials([...hostsFiles, ...proxy.files]));
     await leftovers.remove(context);
   },
@@ -61,8 +63,8 @@ const role = defineRole({
 
 /**
  * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
- * config.toml or unit changed since it started. Containers keep running during a restart.
+ * config.toml, unit or proxy changed since it started. Containers keep running during a restart.
  */
-export const containerd = withEarlierSchema(role);
+export const containerd = withCompatSchema(role);
 
 export { containerdSettings, containerdVars } from './vars.ts';

@@ -9,6 +9,7 @@ import { renamedVar } from '../../lib/internal.ts';
 import { dataRoot } from './config.ts';
 import { unitShape } from './unit-vars.ts';
 
+/** The section `containerd` of a cluster's vars. Add a var here if a cluster may set it. */
 export const containerdSettings = z.strictObject({
   /** Such as `{ 'docker.io': { mirrors: ['https://cache.example.com'] } }`. */
   registries: registriesSchema
@@ -37,6 +38,7 @@ export const containerdSettings = z.strictObject({
   extra: z.string().default('').describe('TOML that is merged into config.toml; its keys override those of the role'),
 });
 
+/** The role's vars. A cluster derives the further ones from its other vars. */
 export const input = containerdSettings.extend({
   ...releaseShape('1.6.33', artifact),
   /** The HTTP proxy for image pulls. */

@@ -26,7 +26,7 @@ const role = defineRole({
     const release = await prepareRelease(context, vars, { name: 'crictl', members: ['crictl'] });
     const config = file('/etc/crictl.yaml', { content: template('crictl.yaml.ejs', { socket, timeout }) });
 
-    await ensure(release.install([config]), config);
+    await ensure(release.install({ takeoverOf: [config] }), config);
   },
 });
 

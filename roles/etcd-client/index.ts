@@ -67,7 +67,7 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
 
   await ensure(
     // The etcd role already installs etcdctl on etcd hosts.
-    host.groups.includes(vars.etcdGroup) ? openssl : etcdctl.install([], [openssl]),
+    host.groups.includes(vars.etcdGroup) ? openssl : etcdctl.install({ beforePrograms: [openssl] }),
     directory(dirname(vars.certFile), { mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );

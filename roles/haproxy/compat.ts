@@ -7,8 +7,8 @@ import { backendList, haproxyInput } from './vars.ts';
 
 export const haproxyVars = haproxyInput.extend({ backends: backendList });
 
-/** Publishes the role with `haproxyVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `haproxyVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof haproxyVars, Input> => withDefaults(haproxyVars, role);
 

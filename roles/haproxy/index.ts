@@ -4,7 +4,7 @@ import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { defineRole, file, pkg, service, sh, takeover, withRollback } from '../../lib/index.ts';
 import { listenersAreFree, noteWrongBackends } from './checks.ts';
-import { withEarlierSchema } from './compat.ts';
+import { withCompatSchema } from './compat.ts';
 import { checkVars, defaultBackends, haproxyInput } from './vars.ts';
 
 const unitName = 'haproxy.service';
@@ -57,7 +57,7 @@ const role = defineRole({
 });
 
 /** Runs haproxy as a TCP load balancer in front of the ready Kubernetes API servers. It suits no other backends. */
-export const haproxy = withEarlierSchema(role);
+export const haproxy = withCompatSchema(role);
 
 export { backInService, haproxyVars, outOfService } from './compat.ts';
 export { haproxySettings } from './vars.ts';

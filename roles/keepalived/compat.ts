@@ -8,8 +8,8 @@ import { keepalivedInput, memberList } from './vars.ts';
 
 export const keepalivedVars = keepalivedInput.extend({ members: memberList });
 
-/** Publishes the role with `keepalivedVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `keepalivedVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof keepalivedVars, Input> => withDefaults(keepalivedVars, role);
 

@@ -1,9 +1,9 @@
 import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
 import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
 import { defineRole, file, pkg, refused, service, sh, takeover, withRollback } from '../../lib/index.ts';
-import { withEarlierSchema } from './compat.ts';
+import { withCompatSchema } from './compat.ts';
 import { checkVars, defaultMembers, keepalivedInput } from './vars.ts';
-import { trackingVip } from './vip-change.ts';
+import { reportingVipChange } from './vip-change.ts';
 
 const role = defineRole({
   name: 'keepalived',
@@ -16,32 +16,34 @@ const role = defineRole({
     const vipInterface = findVipInterface(facts, { ...vars, address: host.address });
     if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
 
-    const check = checkScript[facts.os.family];
-    const script = file(check, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
+    const scriptPath = checkScript[facts.os.family];
+    const script = file(scriptPath, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
 
     const content = secretTemplate('keepalived.conf.ejs', {
       ...vars,
       ...host,
-      check,
-      vrrpDevice: vipInterface.device,
       ...vipInterface,
+      vrrpDevice: vipInterface.vrrpDevice ?? vipInterface.device,
+      check: scriptPath,
       priority: members.find(({ name }) => name === host.name)?.priority,
       peers: members.filter(({ name }) => name !== host.name).map(({ address }) => address),
+      // An optional var that is not set has no key, and a template throws on an unknown name.
       authPass: vars.authPass,
     });
-    const config = trackingVip(
+    const config = reportingVipChange(
       vars.vip,
       vipInterface.device,
       file(keepalivedConfig, {
         content,
         mode: 0o600,
         backup: true,
-        // Exit codes 5 and 6 mean settings that keepalived would accept but ignore: see --config-test in keepalived(8).
+        // It also fails on settings that keepalived would ignore: see --config-test in keepalived(8).
         validate: (candidate) => sh`keepalived --config-test --use-file ${candidate}`,
       }),
     );
 
     await ensure(
+      // Protects files that konverge did not write. It has nothing to do with a failover.
       takeover('keepalived', { of: [script, config], allow: vars.takeOver }),
       pkg(['keepalived', 'curl']),
       withRollback(script, config, service('keepalived.service', { enabled: true, running: true, reloadOn: [config] })),
@@ -50,7 +52,7 @@ const role = defineRole({
 });
 
 /** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
-export const keepalived = withEarlierSchema(role);
+export const keepalived = withCompatSchema(role);
 
 export { keepalivedPriority, keepalivedVars, placeOf } from './compat.ts';
 export { keepalivedSettings } from './vars.ts';

@@ -5,8 +5,8 @@ import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
 import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts';
 import type { Role } from '../../lib/index.ts';
 
-/** Publishes the role with `kubePackagesVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `kubePackagesVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof kubePackagesVars, Input> => withDefaults(kubePackagesVars, role);
 

@@ -11,7 +11,7 @@ import { waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/r
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { mayServeEndpoint, startStaticPods } from '../../kube/static-pods/index.ts';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
-import { withEarlierSchema } from './compat.ts';
+import { withCompatSchema } from './compat.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable, usesLoadBalancer } from './endpoint-check.ts';
 import { writeInitFiles } from './files.ts';
@@ -30,7 +30,7 @@ const role = defineRole({
  * Initializes the cluster if none exists. Run it on all control-plane nodes with `serial: 1`; only the first one that
  * has not failed in this run executes `kubeadm init`.
  */
-export const kubeadmInit = withEarlierSchema(role);
+export const kubeadmInit = withCompatSchema(role);
 
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
 async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {

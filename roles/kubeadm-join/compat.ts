@@ -5,8 +5,8 @@ import { type RoleWithDefaults, withDefaults } from '../../kube/with-defaults.ts
 import type { Role } from '../../lib/index.ts';
 import { kubeadmJoinVars } from './vars.ts';
 
-/** Publishes the role with `kubeadmJoinVars` as its `schema`, which programs extend. Its `input` is what it accepts. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `kubeadmJoinVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof kubeadmJoinVars, Input> => withDefaults(kubeadmJoinVars, role);
 

@@ -8,7 +8,7 @@ import { input } from './vars.ts';
 
 export const nerdctlVars = input.omit({ ...catalogueKeys, version: true });
 
-/** Publishes the role with `nerdctlVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `nerdctlVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof nerdctlVars, Input> => withDefaults(nerdctlVars, role);

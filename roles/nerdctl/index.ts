@@ -1,11 +1,12 @@
 import { prepareRelease, withSource } from '../../kube/downloads/release.ts';
 import { defineRole, file } from '../../lib/index.ts';
-import { withEarlierSchema } from './compat.ts';
+import { withCompatSchema } from './compat.ts';
 import { input } from './vars.ts';
 
 const role = defineRole({
   name: 'nerdctl',
   dir: import.meta.dirname,
+  // vars.ts declares the vars. `withSource` replaces `version` by the URL and checksum of that release.
   vars: withSource('nerdctl', input),
   async run(context, vars) {
     const { ensure, template } = context;
@@ -14,12 +15,12 @@ const role = defineRole({
     const release = await prepareRelease(context, vars, { name: 'nerdctl', members: ['nerdctl'] });
     const files = [file('/etc/nerdctl/nerdctl.toml', { content: template('nerdctl.toml.ejs', vars) })];
 
-    await ensure(release.install(files), files);
+    await ensure(release.install({ takeoverOf: files }), files);
   },
 });
 
 /** Installs nerdctl, configured to show the kubelet's containers and images and to verify registry certificates. */
-export const nerdctl = withEarlierSchema(role);
+export const nerdctl = withCompatSchema(role);
 
 export { nerdctlVars } from './compat.ts';
 export { nerdctlSettings } from './vars.ts';

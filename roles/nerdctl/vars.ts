@@ -3,6 +3,7 @@ import { releaseShape } from '../../kube/downloads/defaults.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';
 
+/** The role's vars. Add a var here. */
 export const input = z.strictObject({
   /** Default: true. `false` skips the role, and uninstalls nothing. */
   enabled: z.boolean().default(true).describe('install nerdctl; false does not uninstall it'),
@@ -12,4 +13,5 @@ export const input = z.strictObject({
   ...takeOverShape,
 });
 
+/** The section `nerdctl` of a cluster's vars. Also list a var here if a cluster may set it, or the template uses it. */
 export const nerdctlSettings = input.pick({ enabled: true, namespace: true });

@@ -9,8 +9,8 @@ import { input } from './vars.ts';
 
 export const runcVars = input.omit({ ...catalogueKeys, version: true }).extend({ source: artifact });
 
-/** Publishes the role with `runcVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
-export const withEarlierSchema = <Input extends ZodType>(role: Role<Input>): RoleWithDefaults<typeof runcVars, Input> =>
+/** Only sets the role's `schema` to `runcVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(role: Role<Input>): RoleWithDefaults<typeof runcVars, Input> =>
   withDefaults(runcVars, role);
 
 /** Early releases kept no record of runc, but installed it together with containerd. */

@@ -1,11 +1,12 @@
 import { prepareRelease, withSource } from '../../kube/downloads/release.ts';
 import { runcPath } from '../../kube/paths.ts';
 import { defineRole, noConflictingPackages } from '../../lib/index.ts';
-import { wasInstalledWithContainerd, withEarlierSchema } from './compat.ts';
+import { wasInstalledWithContainerd, withCompatSchema } from './compat.ts';
 import { conflictingPackages, input } from './vars.ts';
 
 const role = defineRole({
   name: 'runc',
+  // vars.ts declares the vars. `withSource` replaces `version` by the URL and checksum of that release.
   vars: withSource('runc', input),
   async run(context, vars) {
     const { ensure } = context;
@@ -20,7 +21,7 @@ const role = defineRole({
 });
 
 /** Installs a runc release as /usr/local/sbin/runc, and rejects packages that provide another runc. */
-export const runc = withEarlierSchema(role);
+export const runc = withCompatSchema(role);
 
 export { runcVars } from './compat.ts';
 export { runcPath };

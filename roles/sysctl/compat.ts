@@ -8,8 +8,8 @@ import { type SysctlEnvironment, sysctlEnvironmentProbe } from './overrides.ts';
 import { fileNames } from './paths.ts';
 import { type SysctlVars, sysctlVars } from './vars.ts';
 
-/** Publishes the role with `sysctlVars` as its `schema`, which programs extend. The vars that it accepts are its `input`. */
-export const withEarlierSchema = <Input extends ZodType>(
+/** Only sets the role's `schema` to `sysctlVars`, which earlier programs extend. A new var needs no change here. */
+export const withCompatSchema = <Input extends ZodType>(
   role: Role<Input>,
 ): RoleWithDefaults<typeof sysctlVars, Input> => withDefaults(sysctlVars, role);
 

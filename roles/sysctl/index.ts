@@ -1,10 +1,10 @@
 import { defineRole } from '../../lib/index.ts';
 import { describeOverrides, sysctlsWithoutOverrideNotes } from '../../lib/internal.ts';
-import { beginChange, withEarlierSchema } from './compat.ts';
+import { beginChange, withCompatSchema } from './compat.ts';
 import { loadedModules, modulePackage } from './modules.ts';
 import { configureNetworkServices } from './network-services.ts';
 import { fileNames } from './paths.ts';
-import { advertisementsAccepted, advertisementsProbe } from './router-advertisements.ts';
+import { acceptRouterAdvertisements, advertisementsProbe } from './router-advertisements.ts';
 import { protectOtherUses } from './shared-file.ts';
 import { completeVars, findConflictingSysctls, input } from './vars.ts';
 
@@ -15,26 +15,30 @@ const role = defineRole({
   async run(context, vars) {
     const { facts, ensure, read, note } = context;
     const { settings, keepRouterAdvertisements } = vars;
+
+    // With `undoDropped`, `finish` restores the keys that were removed from the vars.
     const change = await beginChange(context, vars);
 
-    const values = sysctlsWithoutOverrideNotes(fileNames(vars).settings, settings);
+    // The notes about other files that set these keys follow below.
+    const sysctlFile = sysctlsWithoutOverrideNotes(fileNames(vars).settings, settings);
     await ensure(
       modulePackage(facts, vars),
-      keepRouterAdvertisements === true && advertisementsAccepted(await read(advertisementsProbe(facts)), settings),
+      keepRouterAdvertisements === true && acceptRouterAdvertisements(await read(advertisementsProbe(facts)), settings),
       // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
       loadedModules(vars),
-      vars.name === undefined ? protectOtherUses(values, vars) : values,
+      // All uses of the role without a name share one file.
+      vars.name === undefined ? protectOtherUses(sysctlFile, vars) : sysctlFile,
     );
 
-    const environment = await change.finish();
-    for (const text of describeOverrides(settings, environment)) note(text, { id: 'sysctl-overridden' });
+    const hostSettings = await change.finish();
+    for (const text of describeOverrides(settings, hostSettings)) note(text, { id: 'sysctl-overridden' });
 
-    await configureNetworkServices(context, vars, environment);
+    await configureNetworkServices(context, vars, hostSettings);
   },
 });
 
 /** Loads kernel modules and sets sysctls, now and at boot. */
-export const sysctl = withEarlierSchema(role);
+export const sysctl = withCompatSchema(role);
 
 export { kernelModules, networkManager } from './compat.ts';
 export { kernelSettings, sysctlVars } from './vars.ts';

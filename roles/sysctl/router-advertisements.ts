@@ -32,7 +32,10 @@ exit 0`,
 });
 
 /** With forwarding, the kernel ignores router advertisements unless accept_ra is 2: ip-sysctl.rst. `settings` take precedence. */
-export function advertisementsAccepted(interfaces: readonly string[], settings: SysctlVars['settings']): AnyResource {
+export function acceptRouterAdvertisements(
+  interfaces: readonly string[],
+  settings: SysctlVars['settings'],
+): AnyResource {
   const configured = new Set(Object.keys(settings).map(sysctlKey));
   const keys = interfaces
     .map((name) => `net.ipv6.conf.${name.replaceAll('.', '/')}.accept_ra`)

@@ -35,8 +35,10 @@ export const networkManager = z
   .default('unmanaged')
   .describe('unmanaged: make NetworkManager, if installed, ignore the interfaces of the pod network');
 
+/** The role's vars. Add a var here. */
 export const input = z.strictObject({
   /** Gives this use of the role its own files, and turns off the defaults of a Kubernetes node. */
+  // The name `ra` would give the file of `keepRouterAdvertisements`.
   name: fields
     .pattern(
       /^(?!ra$)[a-z0-9][a-z0-9-]*$/,

@@ -13,7 +13,7 @@ import { conflictMatcher } from '../../roles/hostname/hosts-file.ts';
 import { ipv6Service } from '../../roles/ipv6-service/index.ts';
 import { networkPreflight, runningNetworkProbe } from '../../roles/network-preflight/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
-import { advertisementsAccepted, advertisementsProbe } from '../../roles/sysctl/router-advertisements.ts';
+import { acceptRouterAdvertisements, advertisementsProbe } from '../../roles/sysctl/router-advertisements.ts';
 import { nodeFindings } from '../../roles/verify/cluster-state.ts';
 import { kubeadmStateOutput, runsStateProbe } from '../support/kubernetes-hosts.ts';
 import { emptyManifestOutput } from '../support/manifest-output.ts';
@@ -235,9 +235,9 @@ echo 0 >/proc/sys/net/ipv6/conf/managed/accept_ra`;
 
   test('the vars take precedence', () => {
     const settings = { 'net/ipv6/conf/eth1/accept_ra': 0 };
-    expect(advertisementsAccepted(['eth0.7', 'eth1'], settings).manages).toEqual({
+    expect(acceptRouterAdvertisements(['eth0.7', 'eth1'], settings).manages).toEqual({
       'sysctl net.ipv6.conf.eth0/7.accept_ra': '2',
     });
-    expect(advertisementsAccepted(['eth1'], settings).kind).toBe('absent');
+    expect(acceptRouterAdvertisements(['eth1'], settings).kind).toBe('absent');
   });
 });

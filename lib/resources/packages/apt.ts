@@ -55,6 +55,9 @@ esac`;
 /** Is called before apt removes a package to install `specs`. @throws to keep it from doing so */
 export type RemovalCheck = (specs: readonly string[]) => Promise<unknown>;
 
+/** With `APT::Get::AutomaticRemove`, apt rejects `--no-remove` with the second message, even if it has nothing to remove. */
+const mayNeedRemoval = /remove is disabled|Handler silently failed/;
+
 /**
  * Runs an installation with `--no-remove` first. A simulation before the apply cannot predict every removal, because
  * the apply may refresh the lists or finish an interrupted transaction.
@@ -68,7 +71,7 @@ async function runInstall(
   try {
     await runTools(host, lines(aptEnvironment(), script(['--no-remove'])), { what });
   } catch (error) {
-    if (!asKonvergeError(error).details.said?.includes('remove is disabled')) throw error;
+    if (!mayNeedRemoval.test(asKonvergeError(error).details.said ?? '')) throw error;
     await check();
     await runTools(host, lines(aptEnvironment(), script([])), { what });
   }

@@ -9,6 +9,7 @@ import {
   type PriorChanges,
 } from '../resources/contract.ts';
 import { unreadableExitCode } from '../resources/needs-root.ts';
+import { notifiesFrom } from '../resources/notifying-changes.ts';
 import { nonEmptyLines } from '../resources/parse.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { isWithoutRoot } from '../script/state-dir.ts';
@@ -48,7 +49,7 @@ export function predictChanges(
   return resources.flatMap((resource, i) => {
     const changes = effectOf(resource) !== 'change' ? [] : resource.diff(states[i], predicted);
     if (changes.length === 0) return [];
-    if (resource.probe.notifies?.(states[i], predicted) ?? true) notifying.add(resource);
+    if (notifiesFrom(resource, states[i], predicted)) notifying.add(resource);
     return [{ resource, changes }];
   });
 }

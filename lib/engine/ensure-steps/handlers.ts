@@ -1,5 +1,6 @@
 import type { AnyResource } from '../../resources/contract.ts';
 import { prepareChange } from '../../resources/handlers/watch.ts';
+import { notifiesFrom } from '../../resources/notifying-changes.ts';
 import { resourceTitle } from '../results.ts';
 import { collectWatches } from '../watches.ts';
 import { createWriter } from '../writer.ts';
@@ -8,7 +9,7 @@ import { repeatAfterLoss } from './lost-command.ts';
 
 /** Whether an apply from the item's state concerns handlers. */
 export const notifies = ({ prior }: EnsureCall, { resource, state }: Item): boolean =>
-  resource.probe.notifies?.(state, prior) ?? true;
+  notifiesFrom(resource, state, prior);
 
 /** Records a change on the host before it is made, if a handler depends on it. */
 export async function notifyHandlers({ context, items }: EnsureCall, resource: AnyResource): Promise<void> {

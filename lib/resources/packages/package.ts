@@ -4,6 +4,7 @@ import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '..
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { silentChange } from '../notifying-changes.ts';
 import { kindWithTraits } from '../traits.ts';
 import { aptHold, aptInstall, aptMarkManual, aptUpgrade, keepingAptHolds } from './apt.ts';
 import { installArguments } from './apt-arguments.ts';
@@ -303,7 +304,8 @@ function listAutomatic(names: readonly string[], desired: PackageOptions, state:
   return [...new Set(specs)].filter((spec) => state.automatic?.includes(spec));
 }
 
-const markChange = (name: string): Change => ({ path: `mark ${name} as manually installed`, isDetail: true });
+const markChange = (name: string): Change =>
+  silentChange({ path: `mark ${name} as manually installed`, isDetail: true });
 
 async function markManual(
   host: Writer,

@@ -161,6 +161,21 @@ describe('apt', { timeout: 120_000 }, () => {
     expect(takeProjectNotes()).toEqual([expect.stringContaining('installing rival removes wall, which role base')]);
   });
 
+  test('a host with AutomaticRemove gets its package, and keeps the declared ones', async () => {
+    const box = await host('apt', 'wall');
+    await box.inside(sh`echo 'APT::Get::AutomaticRemove true;' >/etc/apt/apt.conf.d/99remove`);
+    await expectInBothModes(box, [role('app', pkg('rpc'))], ['install rpc']);
+    await expectInBothModes(box, [role('base', pkg('wall')), role('app', pkg('rival'))], [losesWall]);
+  });
+
+  test("a mark concerns no handler of a resource that rebuilds the package's probe", async () => {
+    const box = await host('apt', 'nfs');
+    const rpc = pkg('rpc');
+    const wrapped = { ...rpc, probe: { script: rpc.probe.script, parse: rpc.probe.parse } };
+    const handler = onChange('restart', { of: [wrapped], run: sh`touch /opt/restarted` });
+    await expectInBothModes(box, [role('base', wrapped, handler)], ['mark rpc as manually installed']);
+  });
+
   test('a declared package that is named is protected, and so is a vital one', async () => {
     const box = await host('apt', 'rpc', 'sudo');
     expect(await run(box, [role('base', pkg('rpc:all')), role('app', pkgAbsent('rpc'))])).toEqual([

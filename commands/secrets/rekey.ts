@@ -1,11 +1,12 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { groupBy } from '../../lib/core/objects.ts';
 import { composedSecret, reveal, type Secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
 import { createDecryptor, type DecryptResult } from '../../lib/secrets/decryptor.ts';
+import { readRecipientsFile, recipientsFile } from '../../lib/secrets/recipients.ts';
 import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
@@ -33,6 +34,7 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
     if (rekeyed !== undefined) updates.push(rekeyed);
   }
   if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
+  if (path === undefined) refuseReadersOfSubfolders(updates, context);
 
   for (const { file, content } of updates) await writeFileAtomically(file, content);
 
@@ -41,6 +43,25 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
     context.log(`${group.map(({ name }) => name).join(', ')}: ${text}`);
   context.log('Removed recipients can still decrypt older versions in the history, so rotate those secrets too.');
   return [...groupBy(updates, ({ readers }) => readers.list).values()].map(formatUpdates).join('');
+}
+
+/** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
+function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
+  for (const { file, readers, added } of updates) {
+    if (readers.list === undefined || added.length === 0) continue;
+
+    const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
+    const others = readers.keys.filter((key) => !topKeys.includes(key));
+    if (others.length === 0) continue;
+
+    const list = displayPath(readers.list);
+    throw badInput(
+      `${displayPath(file)} may gain readers that only ${list} has: ${others.join(', ')}; nothing was written`,
+      {
+        fix: `if they should read it, run \`${program} rekey ${displayPath(dirname(file))}\`; otherwise correct or delete ${list}`,
+      },
+    );
+  }
 }
 
 /** Formats files that have the same readers. */

@@ -57,6 +57,16 @@ describe('readers', () => {
     expect(messages[0]).toContain(`added:\n  ${mine.recipient}\nYour key that decrypted it is not in`);
   });
 
+  test('rekey adds the keys of a list in a subfolder only if it is given a folder', async () => {
+    const file = 'group_vars/all.yaml';
+    const list = { 'group_vars/.age-recipients': `${mine.recipient}\n${other.recipient}` };
+    const { at, run, read } = createProject({ files: { ...list, [file]: `a: ${ageBlock(await mine.encrypt('x'))}` } });
+    expect(await captureBadInput(run('rekey'))).toContain(`has: ${other.recipient}; nothing was written`);
+    expect(await readersOf(read(file))).toEqual(['mine']);
+    await run('rekey', at('group_vars'));
+    expect(await readersOf(read(file))).toEqual(['mine', 'other']);
+  });
+
   test('rekey says only what the ciphertext tells about added keys', async () => {
     const third = await createTestIdentity();
     const { run, messages } = createProject({

@@ -2,6 +2,7 @@ import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { dirname, join, parse, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
+import { redact } from '../core/secret.ts';
 import { findSkippedMain, recordSkippedMain, recordUse } from '../play/unused-playbooks.ts';
 import { createPainter, formatFailure, printable, safeOutput } from '../report/index.ts';
 import { commonFlags, parseArguments, refuseArguments } from './arguments.ts';
@@ -27,7 +28,10 @@ export const printMain = (meta: ImportMeta, description: string, text: () => str
     const { values, positionals } = parseArguments(args, { help: commonFlags.help });
     if (values.help === true) return print(`Usage: ${formatInvocation(file)}\n\n${description}`);
     refuseArguments(positionals, `run ${formatInvocation(file)} without arguments`);
-    return print(text());
+
+    // The text is the author's, not a host's, so a command for a CI runner is intended.
+    process.stdout.write(redact(`${printable(text()).trimEnd()}\n`));
+    return 0;
   });
 
 /** Returns the module's path if it is the entry file, or undefined if it is imported. */

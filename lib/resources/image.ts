@@ -85,7 +85,10 @@ export async function pullImages(
     await pull(host, names.slice(i, i + maxConcurrentPulls), namespace);
 }
 
-/** A pull is ended and repeated after this time without progress. A caching registry can be slow to start a layer. */
+/**
+ * A pull is ended and repeated after this time without progress. A caching registry can be slow to start a layer,
+ * so each further attempt waits that much longer.
+ */
 const stallSeconds = 120;
 
 const defineWatchPull = shellFile(new URL('./transfers/watch-pull.sh', import.meta.url));
@@ -112,10 +115,11 @@ pull_once() {
   if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
   exec ctr -n ${namespace} images pull "$@"
 }
+attempt_pull() { watch_pull ${socket} $((${scaledTimeout(stallSeconds)} * retry_attempts)) pull_once "$1"; }
 pull() {
   case $1 in *@*) true ;; *) grep -qs '^\[host\.' "/etc/containerd/certs.d/\${1%%/*}/hosts.toml" ;; esac &&
     retry_ambiguous=': not found'
-  retry watch_pull ${socket} ${scaledTimeout(stallSeconds)} pull_once "$1"
+  retry attempt_pull "$1"
 }
 pulls= code=${firstPullExitCode}
 for name in ${names}; do pull "$name" & pulls="$pulls $!"; done

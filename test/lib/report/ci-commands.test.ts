@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
-import { expect, test } from 'vitest';
-import { print, printFailure } from '../../../lib/cli/program.ts';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { print, printFailure, printMain } from '../../../lib/cli/program.ts';
 import { commandFailed } from '../../../lib/core/errors.ts';
 import { escapeCiCommands } from '../../../lib/core/terminal.ts';
 import { createView, printToStderr } from '../../../lib/report/index.ts';
@@ -52,6 +52,18 @@ test('neither has the output beside the views', async () => {
   const { stdout, stderr } = await runInProcess(command, { folder: '/', file: '', args: [] });
   expect(listCommands(stdout + stderr)).toEqual([]);
   expect((stdout + stderr).match(/forged/g)).toHaveLength(3);
+});
+
+test("printMain leaves its author's commands as they are", async () => {
+  const text = '##[group]hosts\n::set-output name=hosts::web1';
+  const { argv } = process;
+  onTestFinished(() => void Object.assign(process, { argv, exitCode: undefined }));
+  process.argv = [process.execPath, import.meta.filename];
+  const write = vi.spyOn(process.stdout, 'write').mockReturnValue(true);
+  await printMain(import.meta, 'Prints the hosts.', () => text);
+  const printed = write.mock.calls.map(([chunk]) => chunk);
+  write.mockRestore();
+  expect(printed).toEqual([`${text}\n`]);
 });
 
 test('addresses and comments stay as they are', () => {

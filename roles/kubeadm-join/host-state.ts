@@ -1,12 +1,10 @@
 // Interprets the state of the host that joins.
 
-import { decideJoin, type JoinDecision } from '../../kube/kubeadm/decide-join.ts';
 import { type ClusterSettings, etcdTopology, formatEndpoint } from '../../kube/kubeadm/settings.ts';
 import { classifyKubeadmFiles, type HostRole, type KubeadmState } from '../../kube/kubeadm/state.ts';
 import { kubeletConf } from '../../kube/paths.ts';
-import type { JoinContext } from './steps.ts';
 
-const isInterrupted = (local: KubeadmState): boolean => local.resetUnfinished || local.initUnfinished;
+export const isInterrupted = (local: KubeadmState): boolean => local.resetUnfinished || local.initUnfinished;
 
 /** Whether the host has all of kubeadm's files for its role, and no reset or init was interrupted. */
 export const isComplete = (local: KubeadmState, role: HostRole, vars: ClusterSettings): boolean =>
@@ -26,21 +24,3 @@ export function isJoinedWorker(local: KubeadmState, vars: ClusterSettings): bool
 
 /** Whether the kubelet has credentials for a cluster, and no reset or init was interrupted. */
 export const hasCredentials = (local: KubeadmState): boolean => local.files.has(kubeletConf) && !isInterrupted(local);
-
-/** Compares the host with the cluster's view of it, and returns the steps that make it a member. */
-export function decideSteps({ context, vars, role, cluster }: JoinContext, local: KubeadmState): JoinDecision {
-  return decideJoin({
-    role,
-    name: context.host.name,
-    address: context.host.address,
-    files: classifyKubeadmFiles(local.files, role, etcdTopology(vars)),
-    etcdData: local.etcdData !== undefined,
-    abandoned: isInterrupted(local),
-    joinUnfinished: local.joinUnfinished === true,
-    sameCluster:
-      local.ca === undefined || cluster.membership === undefined ? undefined : local.ca === cluster.membership.ca,
-    kubelet: local.kubelet,
-    node: cluster.membership?.node,
-    members: etcdTopology(vars) === 'external' ? undefined : (cluster.membership?.members ?? []),
-  });
-}

@@ -11,8 +11,8 @@ import { startStaticPods } from '../../kube/static-pods/index.ts';
 import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 import { queryCluster } from './cluster-access.ts';
 import { withCompatSchema } from './compat.ts';
-import { decideSteps, hasCredentials, isJoinedWorker } from './host-state.ts';
-import { type JoinContext, runStep } from './steps.ts';
+import { hasCredentials, isJoinedWorker } from './host-state.ts';
+import { decideSteps, type JoinContext, runStep } from './steps.ts';
 import { type KubeadmJoinVars, kubeadmJoinInput } from './vars.ts';
 
 const joinRole = defineRole({

@@ -14,7 +14,7 @@ import { checkMemberRemoval, type EtcdMember } from '../../kube/etcd/members.ts'
 import { refusesAnonymousProbe } from '../../kube/kubeadm/anonymous-discovery.ts';
 import { type FileSet, listFileSets } from '../../kube/kubeadm/component-files.ts';
 import { buildDiscoveryKubeconfig, buildJoinConfig, caCertHash, type Machine } from '../../kube/kubeadm/config.ts';
-import { findEtcdMember, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
+import { decideJoin, findEtcdMember, type JoinDecision, type JoinStep } from '../../kube/kubeadm/decide-join.ts';
 import {
   bootstrapToken,
   generateCertificateKey,
@@ -41,6 +41,7 @@ import {
 } from '../../lib/index.ts';
 import { planned, poll } from '../../lib/internal.ts';
 import type { ClusterAccess } from './cluster-access.ts';
+import { isInterrupted } from './host-state.ts';
 import { discoveryFile, joinScript } from './join-script.ts';
 import type { KubeadmJoinVars } from './vars.ts';
 
@@ -49,6 +50,24 @@ export interface JoinContext {
   readonly vars: KubeadmJoinVars;
   readonly role: HostRole;
   readonly cluster: ClusterAccess;
+}
+
+/** Compares the host with the cluster's view of it, and returns the steps that make it a member. */
+export function decideSteps({ context, vars, role, cluster }: JoinContext, local: KubeadmState): JoinDecision {
+  return decideJoin({
+    role,
+    name: context.host.name,
+    address: context.host.address,
+    files: classifyKubeadmFiles(local.files, role, etcdTopology(vars)),
+    etcdData: local.etcdData !== undefined,
+    abandoned: isInterrupted(local),
+    joinUnfinished: local.joinUnfinished === true,
+    sameCluster:
+      local.ca === undefined || cluster.membership === undefined ? undefined : local.ca === cluster.membership.ca,
+    kubelet: local.kubelet,
+    node: cluster.membership?.node,
+    members: etcdTopology(vars) === 'external' ? undefined : (cluster.membership?.members ?? []),
+  });
 }
 
 /** Runs one step. Every step can be repeated after an interrupted run. */

@@ -18,7 +18,7 @@ import { earlierCopies, finishLegacyRollback } from './earlier-rollback.ts';
 import { componentFiles, flagsFile, parseFlagsFile, unusedFilesAbsent } from './files.ts';
 import { planKubeletConfig, planKubeletFlags } from './plan.ts';
 import { systemdResolvConf } from './resolver.ts';
-import { keptRunning } from './start-check.ts';
+import { asFailedStart, keptRunning } from './start-check.ts';
 
 interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtraArgs' | 'repairDrift'> {
   readonly files?: FileContents | undefined;
@@ -150,7 +150,7 @@ async function applyPlans(
     files,
     service(kubeletService, { running: true, restartOn }),
     mustCheck && keptRunning(changes),
-    waitForKubelet,
+    mustCheck && isUsable(current) ? asFailedStart(waitForKubelet) : waitForKubelet,
   ];
 
   await context.ensure(

@@ -1,4 +1,4 @@
-import { type AnyResource, KonvergeError, type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type AnyResource, KonvergeError, type Resource, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import { changesSettings, poll, type SettingChange } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { auxiliaryStep } from '../one-shot.ts';
@@ -30,3 +30,16 @@ export function keptRunning(changes: readonly SettingChange[]): AnyResource {
   });
   return { ...check, ...changesSettings(changes) };
 }
+
+/** Gives a wait that times out the error code of `keptRunning`, so that every failed change of the kubelet has the same. */
+export const asFailedStart = <State>(wait: Resource<State>): Resource<State> => ({
+  ...wait,
+  async apply(host, state, prior) {
+    try {
+      await wait.apply(host, state, prior);
+    } catch (error) {
+      if (!(error instanceof KonvergeError) || error.code !== 'TimedOut') throw error;
+      throw new KonvergeError('CommandFailed', error.message, error.details);
+    }
+  },
+});

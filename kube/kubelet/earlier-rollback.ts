@@ -23,14 +23,10 @@ const passCopies = passToRollback(kubeletService, {
 
 /** An incomplete copy is from before the first write, or from after the last check. */
 const finished = command("finish an interrupted change of the kubelet's settings", {
-  changes: [{ path: 'restore the previous settings, unless the kubelet is healthy' }],
+  changes: [{ path: 'keep the previous settings for a rollback, unless the kubelet works with the new ones' }],
   unless: sh`[ ! -d ${earlierCopies} ]`,
   run: sh`if [ -s ${config} ] && [ -s ${flags} ]; then
-  if ! ${hasLoadedFiles} && ${checkKubeletHealth}; then
-    ${passCopies} || exit
-  elif ! { ${checkKubeletHealth} && ${checkStart}; }; then
-    cp -p ${config} ${flags} /var/lib/kubelet/ && systemctl restart ${kubeletService} || exit 1
-  fi
+  { ${hasLoadedFiles} && ${checkKubeletHealth} && ${checkStart}; } || ${passCopies} || exit
 fi
 rm -f ${config} ${flags} && rmdir ${earlierCopies}`,
 });

@@ -56,22 +56,11 @@ const passCopies = passToRollback(unitName, {
 });
 
 const finished = command("finish an interrupted change of containerd's settings", {
-  changes: [{ path: 'restore the previous settings, unless containerd is healthy' }],
+  changes: [{ path: 'keep the previous settings for a rollback, unless containerd works with the new ones' }],
   unless: sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$copy" ] || exit 1; done`,
-  // A failed restart must not keep the role from writing settings that work.
   run: sh`trap '' HUP PIPE
-if ${wasFirstInstallation}; then
-  ${discardBackups(paths)}
-  exit
-fi
-if ${isHealthy}; then
-  ${hasLoadedFiles} || ${passCopies} || exit
-  ${discardBackups(paths)}
-  exit
-fi
-${restoreFiles(paths)}
-[ -z "$unrestored" ] && systemctl daemon-reload || exit 1
-${isHealthy} || { systemctl reset-failed ${unitName}; systemctl restart ${unitName}; } || :`,
+${wasFirstInstallation} || { ${isHealthy} && ${hasLoadedFiles}; } || ${passCopies} || exit
+${discardBackups(paths)}`,
 });
 
 /** 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them. */

@@ -121,10 +121,18 @@ describe('after 0.19.0 was killed during a change of the unit', () => {
     expect(await shell(sh`systemctl show -p ActiveState`)).toBe('ActiveState=active\n');
   });
 
-  test('a stopped containerd gets the copy first, and then the settings of the vars', async () => {
+  test('a stopped containerd starts with the new unit, as the plan of 0.19.0 has it', async () => {
     const { box, shell, run } = await interrupt('NEW');
     await shell(sh`systemctl stop containerd.service`);
-    expect((await run(changed)).changed).toEqual(['unit containerd.service', 'service containerd.service']);
+    expect((await run(changed)).changed).toEqual(['service containerd.service']);
     expect(await box.get(unitPath)).toContain('NEW=1');
+  });
+
+  test('reverted vars repair a containerd that is down, and the run reports that', async () => {
+    const { box, shell, run, previous } = await interrupt('BROKEN');
+    await shell(sh`systemctl stop containerd.service`);
+    const { changed: repaired } = await run({ environment: { OLD: '1' } });
+    expect(repaired).toEqual(['unit containerd.service', 'service containerd.service']);
+    expect(await box.get(unitPath)).toBe(previous);
   });
 });

@@ -88,6 +88,13 @@ describe('after 0.19.0 was killed before it restarted the kubelet', () => {
     expect(await box.get(`${rollbackDir('kubelet.service')}/entries`)).toBeUndefined();
   });
 
+  test('reverted vars repair a kubelet that is down, and the run reports that', async () => {
+    const { box, previous } = await interrupt();
+    await runOn('dash', sh`systemctl stop kubelet.service`, box.environment);
+    expect((await runRole(box, step(120))).changed).toEqual([`file ${configFile}`, 'service kubelet.service']);
+    expect(await box.get(configFile)).toBe(previous);
+  });
+
   test('a restart that fails restores the copies', async () => {
     const { box, previous } = await interrupt();
     const systemctl = await runOn('dash', sh`cat "$(command -v systemctl)"`, box.environment);

@@ -47,19 +47,24 @@ test('ufw gets the same rules, with the blocking one at the top', async () => {
       rules.map((args) => ({ 'community.general.ufw': args })),
     ),
   ).toBe(4);
+  const rejecting = firewallRule('8000/tcp', { from: '10.0.0.5', action: 'reject' });
   const resources = [
     firewallRule('8000-8010/tcp'),
     firewallRule('53/udp', { from: 'fd00::/64' }),
-    firewallRule('8000/tcp', { from: '10.0.0.5', action: 'reject' }),
+    rejecting,
     firewallRuleAbsent('22/tcp'),
   ];
   for (const resource of resources) await ours.ensure(resource);
-  for (const resource of resources) expect(await theirs.check(resource)).toEqual([]);
   const list = async (host: Machine) =>
     (await host.sh(sh`iptables -S ufw-user-input; ip6tables -S ufw6-user-input`)).split('\n');
   const [chain, allowing, blocking, ...rest] = await list(theirs);
   expect(blocking).toContain('REJECT');
   expect(await list(ours)).toEqual([chain, blocking, allowing, ...rest]);
+
+  // Ansible appends the blocking rule, so it has no effect until it is moved.
+  expect(await theirs.ensure(rejecting)).toEqual(['move ufw rule reject before the rules that allow its traffic']);
+  expect(await list(theirs)).toEqual([chain, blocking, allowing, ...rest]);
+  for (const resource of resources) expect(await theirs.check(resource)).toEqual([]);
 });
 
 test('firewalld: each tool finds nothing to change in the rules of the other', async () => {

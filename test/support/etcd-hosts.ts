@@ -99,7 +99,7 @@ interface LiveHost extends EtcdHost {
 }
 
 async function createHost(view: Host): Promise<LiveHost> {
-  const box = await sandbox({ layers: ['/usr/local', '/var/cache'] });
+  const box = await sandbox({ layers: ['/usr/local', '/usr/lib/systemd/system', '/var/cache'] });
   await fakeSystemd(box);
   const [bin = ''] = box.environment.path ?? [];
   renameSync(join(bin, 'systemctl'), join(bin, 'systemctl-fake'));
@@ -134,7 +134,7 @@ async function outputOrThrow(name: string, running: ReturnType<typeof runOn>): P
 
 /** Hides the test machine's own etcd package and data, so that the host starts without etcd. */
 const hideLocalEtcd = `cd /var/lib/dpkg && awk 'BEGIN { RS = ""; ORS = "\\n\\n" } !/^Package: etcd/' status >status.new && cp status.new status
-rm -rf /var/lib/etcd /etc/default/etcd`;
+rm -rf /var/lib/etcd /etc/default/etcd /usr/lib/systemd/system/etcd.service`;
 
 /**
  * A readlink stub that puts every other process into another network namespace. The sandbox sees the API servers of

@@ -122,7 +122,8 @@ test('the newest survivor is restored after an interruption, and the cluster gro
   const older = 'lab-2020-01-01T000000Z.tgz';
   writeFileSync(join(directory, older), '');
   await on('mn01', "systemctl stop etcd.service; printf '#!/bin/sh\\nexit 1\\n' >/usr/local/bin/kubectl");
-  await on('mn02', 'e put /registry/secrets/default/last written');
+  // For 100 ms, a write is only in etcd's log. Without a quorum, a member that was killed then does not apply it.
+  await on('mn02', 'e put /registry/secrets/default/last written && sleep 1');
   await cluster.host('mn03').kill();
   cluster.cut('mn03');
   // After a restart without a quorum, the survivor serves no requests.

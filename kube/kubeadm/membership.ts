@@ -23,16 +23,19 @@ interface MembershipQuery {
   /** The control-plane node to query. */
   readonly via: NamedApiServer;
   readonly etcd: boolean;
-  /** Default: true. Without it, etcd is only asked for its list, and no member counts as healthy. */
-  readonly health?: boolean;
   /** A few names that include `about`. Only these Nodes are read, instead of all. */
   readonly among?: readonly string[] | undefined;
 }
 
 /** Fails with ProbeFailed if the API or etcd does not respond, so that an outage never reads as "not a member". */
-export function membershipProbe(query: MembershipQuery): Probe<ClusterMembership> {
-  const { about, via, etcd, health = true, among } = query;
+export const membershipProbe = ({ about, via, etcd, among }: MembershipQuery): Probe<ClusterMembership> =>
+  buildProbe({ about, via, etcd, among }, true);
 
+/** Like `membershipProbe`, but etcd is only asked for its list, and no member counts as healthy. */
+export const membershipProbeWithoutHealth = (query: MembershipQuery): Probe<ClusterMembership> =>
+  buildProbe(query, false);
+
+function buildProbe({ about, via, etcd, among }: MembershipQuery, health: boolean): Probe<ClusterMembership> {
   // The script is identical for every host, so a run executes it once. It uses variables because a probe must not write
   // files. After init or a restart, the API server is ready before the kubelet has reported the etcd pod.
   const fail = sh`{ e member list -w json; exit 1; }`;

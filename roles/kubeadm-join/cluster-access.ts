@@ -6,7 +6,11 @@ import {
   noControlPlane,
 } from '../../kube/control-plane/nodes.ts';
 import { diagnoseFix } from '../../kube/etcd/repairs.ts';
-import { type ClusterMembership, membershipProbe } from '../../kube/kubeadm/membership.ts';
+import {
+  type ClusterMembership,
+  membershipProbe,
+  membershipProbeWithoutHealth,
+} from '../../kube/kubeadm/membership.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { HostRole, KubeadmState } from '../../kube/kubeadm/state.ts';
 import { tryConnect } from '../../kube/query-hosts.ts';
@@ -34,7 +38,7 @@ export async function queryCluster(
   const { name } = context.host;
   const etcd = role === 'control-plane' && etcdTopology(vars) === 'stacked';
   // The health of the members matters only before one is replaced, which happens to no complete node.
-  const health = !isComplete(local, role, vars);
+  const createProbe = isComplete(local, role, vars) ? membershipProbeWithoutHealth : membershipProbe;
   const controlPlanes = listControlPlanes(context.inventory, vars.controlPlaneGroup).map((host) => host.name);
   // Registered workers usually change nothing, and then share one list. Each join would make that list outdated.
   const workers = local.node === undefined ? [name] : undefined;
@@ -44,8 +48,8 @@ export async function queryCluster(
   // The host itself is tried last, because only another node can confirm that both are in the same cluster.
   for await (const via of healthyControlPlanes(context, vars, name)) {
     try {
-      const query = { about: name, via: controlPlaneTarget(via, vars), etcd, health, among };
-      return { via, membership: await via.read(membershipProbe(query)) };
+      const query = { about: name, via: controlPlaneTarget(via, vars), etcd, among };
+      return { via, membership: await via.read(createProbe(query)) };
     } catch (error) {
       // The API server responds but its etcd pod cannot be queried: containerd or the kubelet is down on that node.
       if (!(error instanceof KonvergeError) || error.code !== 'ProbeFailed') throw error;

@@ -19,8 +19,15 @@ const resource = command('copies of an earlier release', { unless: sh`:`, run: s
  */
 export function passToRollback(unit: string, { save, restore }: EarlierCopies): Script {
   const undo = {
-    snapshot: lines(sh`{ ${save}; } || exit`, sh`echo ActiveState=active`),
+    snapshot: lines(
+      sh`{ ${save}; } || exit`,
+      sh`[ "$(systemctl show --value -p ActiveState ${unit})" = active ] || : >"$saved/down"`,
+      sh`echo ActiveState=active`,
+    ),
     revert: lines(sh`: >"$group/restored"`, restore),
+    // The service's own entry would leave it down, although it ran with the copies.
+    load: sh`[ -e "$saved/down" ] || exit 0
+systemctl daemon-reload && { systemctl reset-failed ${unit}; systemctl restart ${unit}; }`,
   };
   const entry = { resource, undo };
   return lines(

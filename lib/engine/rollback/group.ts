@@ -67,7 +67,8 @@ class Group implements Rollback {
   async protect(item: Item, converge: () => Promise<Outcome<unknown>>): Promise<Outcome<unknown>> {
     if (this.#call.context.check) return this.#predict(item, converge);
 
-    if (this.#endTurn === undefined && this.#differs(item)) await this.#takeTurn(item);
+    if (this.#endTurn === undefined && this.#differs(item))
+      await this.#takeTurn(item).catch((thrown: unknown) => this.#failWithoutTurn(asKonvergeError(thrown)));
     try {
       if (this.#isLoginCheck(item)) await this.#reportFailure(item, this.#saved.confirmLogin());
       if (item === this.#marker) await this.#keep();
@@ -133,6 +134,12 @@ class Group implements Rollback {
     });
   }
 
+  /** A host that may not try the change stays as it is, unless an interrupted run has left its service down. */
+  async #failWithoutTurn(error: KonvergeError): Promise<never> {
+    const isLeftDown = this.#saved.wasPending && this.#services.some(({ undo }) => !undo.isRunning);
+    throw isLeftDown ? await this.#restore(error, false) : error;
+  }
+
   #describeChange(): Pick<Turn, 'change' | 'subject'> {
     const settings = resourcesOf(this.#members).flatMap(settingsOf);
     if (settings.length > 0)
@@ -173,13 +180,20 @@ class Group implements Rollback {
 
   /** Returns the error to report. */
   async #rollBack(item: Item, error: KonvergeError): Promise<KonvergeError> {
-    const { context } = this.#call;
-    const { host } = context.session;
+    const { host } = this.#call.context.session;
     const { exists, wasPending, deadlineSeconds } = this.#saved;
     // A rejected change, such as an invalid file, says nothing about the changes of an interrupted run.
     const isRejected = isChange(item) && !this.#hasChanged && error.details.touched === false;
     if (!exists || (isRejected && wasPending && deadlineSeconds === undefined)) return error;
     if (isUnreachable(error, host) && deadlineSeconds === undefined) return unreachedError(error, undefined);
+
+    return this.#restore(error, isRejected);
+  }
+
+  async #restore(error: KonvergeError, isRejected: boolean): Promise<KonvergeError> {
+    const { context } = this.#call;
+    const { host } = context.session;
+    const { wasPending, deadlineSeconds } = this.#saved;
 
     const result = await this.#saved.restore();
     if (result.status === 'unreachable') return unreachedError(error, deadlineSeconds);

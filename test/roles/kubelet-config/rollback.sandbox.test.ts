@@ -1,8 +1,8 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { earlierCopies } from '../../../kube/kubelet/earlier-rollback.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { kubeletConfig as configFile } from '../../../kube/paths.ts';
-import { file, type HostView, sh } from '../../../lib/index.ts';
+import { file, type HostView, sh, tasks } from '../../../lib/index.ts';
 import { rollbackDir } from '../../../lib/internal.ts';
 import { touchStamp } from '../../../lib/resources/handlers/watch.ts';
 import { kubeletConfig } from '../../../roles/kubelet-config/index.ts';
@@ -80,6 +80,14 @@ describe('after 0.19.0 was killed before it restarted the kubelet', () => {
     return { box, previous };
   }
 
+  async function exitWithNewValue(box: Awaited<ReturnType<typeof createNode>>) {
+    const systemctl = await runOn('dash', sh`cat "$(command -v systemctl)"`, box.environment);
+    await box.stub(
+      'systemctl',
+      systemctl.stdout.toString().replace('[ -e "$MEMORY/dies" ]', `grep -q 130 ${configFile}`),
+    );
+  }
+
   test('a check and the run have only the restart, as the plan of 0.19.0 has', async () => {
     const { box } = await interrupt();
     expect((await runRole(box, step(130), true)).changed).toEqual(['service kubelet.service']);
@@ -95,13 +103,31 @@ describe('after 0.19.0 was killed before it restarted the kubelet', () => {
     expect(await box.get(configFile)).toBe(previous);
   });
 
+  test('a kubelet that is down returns to the copies, although another node tries the change', async () => {
+    const [healthy, { box: down, previous }] = [await createNode(), await interrupt()];
+    await exitWithNewValue(healthy);
+    await runOn('dash', sh`systemctl stop kubelet.service`, down.environment);
+
+    let hasTried = false;
+    const inOrder = tasks('in-order', async ({ host, use, check }) => {
+      if (check) return;
+      if (host.name === 'web2') await vi.waitUntil(() => hasTried, { timeout: 60_000 });
+      await use(step(130)).finally(() => (hasTried = true));
+    });
+    const events = await runLocalPlay(inOrder, 2, (name) => (name === 'web1' ? healthy : down).environment);
+
+    expect(events.findLast((event) => event.type === 'host-failed')?.error.message).toBe(
+      'not changed, because a change failed on web1; rolled back the changes of an interrupted run',
+    );
+    expect(await down.get(configFile)).toBe(previous);
+    expect((await runOn('dash', sh`systemctl show -p ActiveState`, down.environment)).stdout.toString()).toBe(
+      'ActiveState=active\n',
+    );
+  });
+
   test('a restart that fails restores the copies', async () => {
     const { box, previous } = await interrupt();
-    const systemctl = await runOn('dash', sh`cat "$(command -v systemctl)"`, box.environment);
-    await box.stub(
-      'systemctl',
-      systemctl.stdout.toString().replace('[ -e "$MEMORY/dies" ]', `grep -q 130 ${configFile}`),
-    );
+    await exitWithNewValue(box);
     await expect(runRole(box, step(130))).rejects.toThrow(/rolled back/);
     expect(await box.get(configFile)).toBe(previous);
   });

@@ -171,7 +171,7 @@ describe('apt', { timeout: 120_000 }, () => {
   test("a mark concerns no handler of a resource that rebuilds the package's probe", async () => {
     const box = await host('apt', 'nfs');
     const rpc = pkg('rpc');
-    const wrapped = { ...rpc, probe: { script: rpc.probe.script, parse: rpc.probe.parse } };
+    const wrapped = { ...rpc, probe: { script: rpc.probe.script, parse: (out: Buffer) => rpc.probe.parse(out) } };
     const handler = onChange('restart', { of: [wrapped], run: sh`touch /opt/restarted` });
     await expectInBothModes(box, [role('base', wrapped, handler)], ['mark rpc as manually installed']);
   });

@@ -9,6 +9,7 @@ proves:
 */
 
 import { afterAll, describe, expect, it } from 'vitest';
+import { roleRecordsDir } from '../../lib/internal.ts';
 import { listNodes, remove, waitUntil, whileLeaving } from '../e2e/leaving.ts';
 import { changed, lab, playbook, site, ssh } from '../e2e/site.ts';
 import { compareSnapshots, type Snapshot, takeSnapshot } from '../lab/snapshot.ts';
@@ -87,10 +88,14 @@ describe('resetting a worker', () => {
     // kubeadm refuses to join a host that already has a static pod manifest.
     ssh('wn02', 'rm /etc/kubernetes/manifests/.theirs');
     const differences = compareSnapshots(stableFacts(before), stableFacts(await takeSnapshot('wn02')));
-    // The kubelet is disabled, and kubectl has created its cache directory.
+    // The kubelet is disabled, kubectl has created its cache directory, and the records of all roles are removed.
     expect(differences.map((line) => line.split('  ')[0])).toEqual([
       '- file /etc/systemd/system/multi-user.target.wants/kubelet.service',
       '+ file /root/.kube',
+      `- file ${roleRecordsDir}`,
+      `- file ${roleRecordsDir}/containerd.json`,
+      `- file ${roleRecordsDir}/leftovers.json`,
+      `- file ${roleRecordsDir}/sysctl-konverge.json`,
       '- unit kubelet.service',
     ]);
   });

@@ -11,6 +11,7 @@ proves:
 import { randomUUID } from 'node:crypto';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
+import { copiesDir } from '../../kube/kubeadm/drift.ts';
 import { kubectlIn, run, useShape } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
 import { changed, playbook, ssh } from '../e2e/site.ts';
@@ -41,9 +42,15 @@ const pidOf = (host: ContainerName, program: string): string => ssh(host, `pgrep
 const site = (changes: Readonly<Record<string, unknown>>, ...args: readonly string[]) =>
   playbook('playbooks/site.ts', ...useShape(productionShape(changes)), ...args);
 
-/** Returns the checksums of the manifests and files of a node, and what else is in their directories. */
+/**
+ * Returns the checksums of the manifests and files of a node, and what else is in their directories, except `tmp`, which
+ * keeps a copy of each replaced manifest.
+ */
 const filesOn = (host: ContainerName): string =>
-  ssh(host, `ls /etc/kubernetes ${root}; find ${root} /etc/kubernetes/manifests -type f | sort | xargs sha256sum`);
+  ssh(
+    host,
+    `ls -I tmp /etc/kubernetes ${root}; find ${root} /etc/kubernetes/manifests -type f | sort | xargs sha256sum`,
+  );
 
 beforeAll(() => void productionCluster(vars), 1_800_000);
 
@@ -88,6 +95,7 @@ describe('audit log', () => {
       expect(stdout).toContain('no-leading-slash');
     });
     expect(observe()).toEqual(before);
+    expect(ssh(firstNode, `ls ${copiesDir}`)).toContain('kube-apiserver.yaml.');
     // A single API server is down while it restarts.
     expect(others.length === 0 ? [] : failed).toEqual([]);
     expect(changed(applyVars({}))).toEqual([]);
@@ -139,20 +147,25 @@ sed 's/config.yaml$/missing.yaml/' kube-scheduler.yaml.before >new && mv new man
 });
 
 describe('a file of the kubelet', () => {
-  const commandLine = (): string => ssh(firstNode, 'tr "\\0" " " </proc/$(pgrep -x kubelet)/cmdline');
+  const commandLine = (host: ContainerName): string => ssh(host, 'tr "\\0" " " </proc/$(pgrep -x kubelet)/cmdline');
   const kubelet = (flag: string, content: string) => ({ componentFiles: { kubelet: { [flag]: { flag, content } } } });
 
   it('is used, rolled back if it is broken, and removed', () => {
     applyVars(kubelet('resolv-conf', `${ssh(firstNode, 'cat /etc/resolv.conf')}\n`));
-    const working = commandLine();
-    expect(working).toContain(`--resolv-conf=${root}/kubelet-`);
+    const working = controlPlane().map(commandLine);
+    for (const line of working) expect(line).toContain(`--resolv-conf=${root}/kubelet-`);
 
+    // Any control-plane node may be the one that tries the change.
     const { failures } = site(kubelet('image-credential-provider-config', 'not a configuration\n'));
-    expect(failures).toMatchObject([{ host: firstNode, error: { message: expect.stringContaining('restored') } }]);
-    expect(commandLine()).toBe(working);
+    const [tried, ...refused] = failures;
+    expect(failures.map(({ host }) => host).toSorted()).toEqual(controlPlane());
+    expect(tried?.error.message).toMatch(/; rolled back .*service kubelet\.service/);
+    for (const { error } of refused)
+      expect(error.message).toBe(`not changed, because a change failed on ${tried?.host}`);
+    expect(controlPlane().map(commandLine)).toEqual(working);
 
     applyVars({ componentFiles: { kubelet: undefined } });
-    expect(commandLine()).not.toContain('resolv-conf');
+    expect(commandLine(firstNode)).not.toContain('resolv-conf');
     expect(ssh(firstNode, `ls ${root}`)).not.toContain('kubelet');
   });
 });

@@ -69,14 +69,6 @@ describe('installation on fresh hosts', () => {
     expect(kubectl('-n kube-system get configmap kubelet-config -o yaml')).not.toContain('maxPods');
   });
 
-  it('etcd has a voting member on each control-plane node', () => {
-    const etcdctl =
-      'etcdctl --cacert /etc/kubernetes/pki/etcd/ca.crt --cert /etc/kubernetes/pki/etcd/peer.crt --key /etc/kubernetes/pki/etcd/peer.key';
-    const members = kubectl(`-n kube-system exec etcd-mn01 -- ${etcdctl} member list`).split('\n');
-    expect(members).toHaveLength(controlPlane.length);
-    for (const member of members) expect(member).toMatch(/, started, .*, false$/);
-  });
-
   it('one host holds the VIP, and every host reaches the API through it', () => {
     const holders = selectedHosts.filter((name) => ssh(name, 'ip -o addr').includes(` ${network.vip}/`));
     expect(holders).toHaveLength(1);

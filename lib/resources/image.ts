@@ -87,9 +87,10 @@ export async function pullImages(
 
 /**
  * A pull is ended and repeated after this time without progress. A caching registry can be slow to start a layer,
- * so each further attempt waits that much longer.
+ * so each further attempt waits that much longer, up to a limit: a rate limit can cause many attempts.
  */
 const stallSeconds = 120;
+const maxStallFactor = 4;
 
 const defineWatchPull = shellFile(new URL('./transfers/watch-pull.sh', import.meta.url));
 
@@ -115,7 +116,10 @@ pull_once() {
   if [ -d /etc/containerd/certs.d ]; then set -- --hosts-dir /etc/containerd/certs.d "$1"; fi
   exec ctr -n ${namespace} images pull "$@"
 }
-attempt_pull() { watch_pull ${socket} $((${scaledTimeout(stallSeconds)} * retry_attempts)) pull_once "$1"; }
+attempt_pull() {
+  local factor=$((retry_attempts < ${maxStallFactor} ? retry_attempts : ${maxStallFactor}))
+  watch_pull ${socket} $((${scaledTimeout(stallSeconds)} * factor)) pull_once "$1"
+}
 pull() {
   case $1 in *@*) true ;; *) grep -qs '^\[host\.' "/etc/containerd/certs.d/\${1%%/*}/hosts.toml" ;; esac &&
     retry_ambiguous=': not found'

@@ -79,15 +79,15 @@ printf '[ours]\nname=ours\nbaseurl=%s/rpm\ngpgcheck=0\n' ${source.url} >/etc/yum
   expect(await converge('dash', pkg('k-a'), box)).toEqual([]);
 }
 
-/** Returns the number of requests for the layer. `sendLayer` answers the first. */
+/** Returns the number of requests for the layer. `sendLayer` answers the first, or with `isRepeated` all of them. */
 async function getImage(
   registry: string,
-  { sendLayer, decompress, namespace, ...outage }: Outage & ImageCase,
+  { sendLayer, isRepeated = false, decompress, namespace, ...outage }: Outage & ImageCase,
 ): Promise<number> {
   let count = 0;
   const send: Outage['send'] = (bytes, response) => {
-    const isFirstLayer = bytes.length > 100_000 && ++count === 1;
-    return isFirstLayer && sendLayer !== undefined ? sendLayer(bytes, response) : response.end(bytes);
+    const isAffected = bytes.length > 100_000 && (++count === 1 || isRepeated);
+    return isAffected && sendLayer !== undefined ? sendLayer(bytes, response) : response.end(bytes);
   };
   const [node, source] = await Promise.all([startNode(decompress), createProxy(registry, { ...outage, send })]);
   await source.begin();
@@ -99,6 +99,7 @@ async function getImage(
 
 interface ImageCase {
   readonly sendLayer?: Outage['send'];
+  readonly isRepeated?: boolean;
   readonly decompress?: string;
   readonly namespace?: string;
 }
@@ -115,6 +116,12 @@ const trickle: Outage['send'] = async (bytes, response) => {
     await sleep(1000);
   }
   response.end(bytes.subarray(longSeconds * 1000));
+};
+
+/** A caching registry that sends a layer only once it has all of it, and keeps nothing of an aborted request. */
+const delay: Outage['send'] = async (bytes, response) => {
+  await sleep(longSeconds * 1000);
+  response.end(bytes);
 };
 
 /** Returns the number of times that containerd began to unpack the layer. */
@@ -180,6 +187,7 @@ test('transfers outlast outages', async () => {
     'image, stalled at 2.5 MB': expectCount(2, getImage(registry, { sendLayer: stallAt(2_500_000) })),
     'image with ctr, stalled': expectCount(2, getImage(registry, { sendLayer: stallAt(1), namespace: 'a' })),
     'image, slow': expectCount(1, getImage(registry, { sendLayer: trickle })),
+    'image, slow to start': expectCount(2, getImage(registry, { sendLayer: delay, isRepeated: true })),
     'image, slow to unpack': expectCount(1, unpackSlowly(registry)),
   };
 

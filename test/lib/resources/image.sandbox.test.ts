@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { image, imageName, pullImages } from '../../../lib/resources/image.ts';
 import { converge, localWriter, type RunEnvironment, shells, tempDir } from '../../support/resource-harness.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 import { settles } from './idempotence/convergence.ts';
 
 const digest = `sha256:${'a'.repeat(64)}`;
@@ -107,6 +108,31 @@ describe('image on a host', () => {
     const environment = await host(['crictl'], true);
     await pullImages(localWriter('dash', environment), ['a', ref]);
     expect((await environment.log()).match(/ pull /g)).toHaveLength(4);
+  });
+
+  test.each([
+    [0, 120],
+    [1, 240],
+    [8, 480],
+  ])('after %i rate-limited attempts, ends a stalled pull after %i s', async (failures, seconds) => {
+    const dir = await tempDir();
+    // The stalled stub has the name of the daemon. While it runs, the timer's `sleep` returns at once.
+    const stubs = await stubCommands({
+      crictl: `echo >>${dir}/attempts
+case $(($(wc -l <${dir}/attempts) - ${failures})) in
+1) cp /bin/sleep ${dir}/containerd; echo $$ >${dir}/pid; exec ${dir}/containerd 600;;
+2) exit 0;;
+*) echo '429 Too Many Requests' >&2; exit 1;;
+esac`,
+      sleep: `[ "$1" = 10 ] || exit 0
+until grep -qsx containerd "/proc/$(cat ${dir}/pid)/comm" && [ -e "/proc/$(cat ${dir}/pid)/root" ]; do /bin/sleep 0.1; done
+echo >>${dir}/intervals`,
+    });
+    await pullImages(localWriter('dash', { ...(await host([], true)), path: [stubs] }), ['a']);
+
+    // One more interval can begin before the killed client has gone.
+    const intervals = (await readFile(join(dir, 'intervals'))).length;
+    expect([seconds, seconds + 10]).toContain(intervals * 10);
   });
 
   test('reports why an image cannot be pulled', async () => {

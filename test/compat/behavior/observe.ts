@@ -20,6 +20,7 @@ export const projects = {
   '1bcef78e': '76bafa38',
   '44aa85de': '76bafa38',
   '371570b9': '76bafa38',
+  '387ac8fb': '76bafa38',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

@@ -32,7 +32,7 @@ test('a program runs under the first and the last release of its intended differ
 });
 
 test('a program that continues from a previous run adds the releases that changed a stored format', () => {
-  const changed = ['2bd74bb0', 'c7a1e1a1', 'e6a9f0fa', 'f414ecc6', 'a88fb637', '371570b9'];
+  const changed = ['2bd74bb0', 'c7a1e1a1', 'e6a9f0fa', 'f414ecc6', 'a88fb637', '371570b9', '387ac8fb'];
   expect(selectReleases('stored', { previous: {} }, 'changed releases')).toEqual([
     ...new Set([oldest, ...changed, previousRelease]),
   ]);

@@ -18,6 +18,7 @@ export const releases = [
   '1bcef78e',
   '44aa85de',
   '371570b9',
+  '387ac8fb',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -14,6 +14,7 @@ import {
   withRollback,
 } from '../../../../lib/index.ts';
 import type { Script } from '../../../../lib/script/sh.ts';
+import { fixture } from '../../../compat/formats/fixtures.ts';
 import { runLocalPlay } from '../../../support/local-play.ts';
 import { runOn } from '../../../support/resource-harness.ts';
 import type { Sandbox } from '../../../support/sandbox.ts';
@@ -188,6 +189,17 @@ test('after a killed run, --check has a note, and the next run returns to the la
   await run(box, () => killedAfter(app('better\n').slice(0, -1)));
   expect(await run(box, () => app('better\n'))).toEqual(nothing);
   expect(await state(box)).toBe('active better better');
+});
+
+test('a run rolls back the changes that a killed run of 387ac8fb has left', async () => {
+  const box = await installed();
+  await output(box, sh`echo wrong >/etc/app.conf; systemctl restart app`);
+  await output(box, sh`tar -C /var/lib/konverge -xzf ${fixture('387ac8fb/rollback.tgz')}`);
+  expect(await state(box)).toMatch(/^active wrong wrong group-\w+$/);
+
+  const { errors } = await run(box, () => app('wrong\n'));
+  expect(errors).toEqual([expect.stringMatching(/rolled back the changes of an interrupted run$/)]);
+  expect(await state(box)).toBe('active good good');
 });
 
 test('a role that catches the failure applies its fallback on all hosts', async () => {

@@ -30,7 +30,7 @@ const { address } = hosts[machine];
 const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true };
 
 /** The changes that UPGRADING.md announces for the first `site` after the update from that release. */
-const announced: readonly string[] = [];
+const announced: readonly string[] = [`${machine} backup-schedule file /usr/local/sbin/konverge-backup`];
 
 afterAll(() => setUpstreamReachable(true));
 

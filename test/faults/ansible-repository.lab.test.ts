@@ -101,8 +101,9 @@ it('a task without become has the environment of an SSH login', () => {
     join(repository.folder, 'playbooks/session.ts'),
     `import { main, play, playbook } from 'konverge';
 import { ansibleModule } from 'konverge/ansible';
+import type { inventory } from '../hosts.ts';
 const step = ansibleModule('shell', { cmd: 'env >session-env' }, { become: false });
-await main(import.meta, playbook('session', ({ group }) => [play('Session', group('web'), [step])]));`,
+await main(import.meta, playbook<typeof inventory>('session', ({ group }) => [play('Session', group('web'), [step])]));`,
   );
   ssh(exampleHosts.web_01, 'echo LAB_SETTING=from-pam >>/etc/environment');
   konverge('session');
@@ -119,10 +120,11 @@ it('a step can reboot, run an asynchronous task, and restart a service of konver
   );
   writeFileSync(
     join(folder, 'playbooks/maintain.ts'),
-    `import { main, play, playbook, service } from 'konverge';
+    `import { type AnyResource, main, play, playbook, service } from 'konverge';
 import { ansibleRole } from 'konverge/ansible';
-const notify = (step) => service('ssh', { running: true, restartOn: [step] });
-await main(import.meta, playbook('maintain', ({ group }) => [play('Maintain', group('web'), [ansibleRole('maintenance', { notify })])]));`,
+import type { inventory } from '../hosts.ts';
+const notify = (step: AnyResource) => service('ssh', { running: true, restartOn: [step] });
+await main(import.meta, playbook<typeof inventory>('maintain', ({ group }) => [play('Maintain', group('web'), [ansibleRole('maintenance', { notify })])]));`,
   );
   const boots = listBoots(exampleHosts.web_01).length;
   expect(listChanges('maintain')).toEqual(['command', 'reboot', 'ssh'].map((id) => `web_01 maintenance: ${id}`));

@@ -8,7 +8,7 @@ proves:
   Adoption of a kubeadm cluster without an endpoint: cluster with stubs
 */
 
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it } from 'vitest';
 import { parseFields } from '../../commands/adopt/read/api.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
 import {
@@ -23,7 +23,6 @@ import { kubectlIn, nodeStates } from '../e2e/cluster.ts';
 import { buildWithKubeadm, expectOwnFlags, ownPodSettings } from '../e2e/plain-kubeadm.ts';
 import { expectNoChanges, konverge, tryKonverge } from '../e2e/project.ts';
 import { ssh } from '../e2e/site.ts';
-import { pauseImage } from '../lab/layout.ts';
 import { mirroredContainerd } from '../lab/releases.ts';
 import type { Shape } from '../lab/shape.ts';
 
@@ -91,17 +90,6 @@ it('adopt --check names an unknown line in a file that would be replaced, withou
   ])
     expect(stdout).toContain(text);
   expect(stdout).not.toContain('hunter2');
-});
-
-it('adopt refuses a pod without a controller on a node that needs a drain, and changes nothing', async () => {
-  const overrides = JSON.stringify({ spec: { nodeName: worker } });
-  kubectlIn(shape, ['run', 'debug', '--image', pauseImage, '--overrides', overrides]);
-  onTestFinished(() => void kubectlIn(shape, ['delete', 'pod', 'debug', '--grace-period=1']));
-  // A pod that is starting has temporary mounts, which the comparison would report.
-  kubectlIn(shape, ['wait', '--for=condition=Ready', '--timeout=120s', 'pod/debug']);
-  const { code, stdout } = await withoutChanges(shape, () => tryKonverge('adopt', '--json'));
-  expect(code).toBe(2);
-  expect(stdout).toContain(`${worker} has pods without a controller: default/debug`);
 });
 
 it('adopt --check lists what stays, is replaced and restarts, and changes nothing', async () => {

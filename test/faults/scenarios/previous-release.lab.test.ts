@@ -29,7 +29,10 @@ const machine = bundle.host;
 const { address } = hosts[machine];
 const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true };
 
-/** The changes that UPGRADING.md announces for the first `site` after the update from that release. */
+/**
+ * The changes that UPGRADING.md announces for the first `site` after the update from that release. The backup program
+ * contains the version of konverge, so it changes with each release.
+ */
 const announced: readonly string[] = [`${machine} backup-schedule file /usr/local/sbin/konverge-backup`];
 
 afterAll(() => setUpstreamReachable(true));

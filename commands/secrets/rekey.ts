@@ -10,7 +10,7 @@ import { readRecipientsFile, recipientsFile } from '../../lib/secrets/recipients
 import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
-import { describeNewReaders, displayPath, findReaders, type Readers } from './readers.ts';
+import { describeNewReaders, displayPath, findReaders, mayHaveReaders, type Readers } from './readers.ts';
 
 interface RekeyedFile {
   readonly file: string;
@@ -20,6 +20,8 @@ interface RekeyedFile {
   readonly readers: Readers;
   /** The distinct results of `describeNewReaders`. */
   readonly added: readonly string[];
+  /** Whether a value was certainly encrypted for other readers than these, and may gain one. */
+  readonly changesReaders: boolean;
 }
 
 /** Re-encrypts all values and files in a directory, each for its recipients. Writes nothing if one of them fails. */
@@ -47,8 +49,8 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
 
 /** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
 function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
-  for (const { file, readers, added } of updates) {
-    if (readers.list === undefined || added.length === 0) continue;
+  for (const { file, readers, changesReaders } of updates) {
+    if (readers.list === undefined || !changesReaders) continue;
 
     const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
     const others = readers.keys.filter((key) => !topKeys.includes(key));
@@ -58,7 +60,7 @@ function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, prog
     throw badInput(
       `${displayPath(file)} may gain readers that only ${list} has: ${others.join(', ')}; nothing was written`,
       {
-        fix: `if they should read it, run \`${program} rekey ${displayPath(dirname(file))}\`; otherwise correct or delete ${list}`,
+        fix: `if they should read it, run \`${program} rekey ${displayPath(dirname(file))}\`, and then this command again; otherwise correct or delete ${list}`,
       },
     );
   }
@@ -92,10 +94,14 @@ async function rekeyFile(
   const readers = await findReaders(requested, context, file);
   const decrypt = createDecryptor(context.env);
   const added = new Set<string>();
+  let changesReaders = false;
   const open = async (ciphertext: Buffer, kind: 'value' | 'file', at: string): Promise<Secret<string>> => {
     const plain = requirePlainText(await decrypt(ciphertext, kind), at);
     const addition = await describeNewReaders(ciphertext, readers, context.env);
-    if (addition !== undefined) added.add(addition);
+    if (addition !== undefined) {
+      added.add(addition);
+      changesReaders ||= !(await mayHaveReaders(ciphertext, readers, context.env));
+    }
     return plain;
   };
 
@@ -108,7 +114,7 @@ async function rekeyFile(
   }
   const after = replaceAgeValues(before, values, armored);
 
-  const result = { file, readers, added: [...added] };
+  const result = { file, readers, added: [...added], changesReaders };
   if (isWhole) return { ...result, content: await encrypt(composedSecret(after), readers.keys), values: 1 };
   return values.length === 0 ? undefined : { ...result, content: after, values: values.length };
 }

@@ -67,6 +67,18 @@ describe('readers', () => {
     expect(await readersOf(read(file))).toEqual(['mine', 'other']);
   });
 
+  test('rekey revokes a key at the top, although a subfolder has further readers', async () => {
+    const [top, below] = ['group_vars/all.yaml', 'group_vars/production/vars.yaml'];
+    const list = { 'group_vars/production/.age-recipients': `${mine.recipient}\n${other.recipient}` };
+    const value = `a: ${ageBlock(await mine.encrypt('x'))}`;
+    const { at, run, read } = createProject({ files: { ...list, [top]: value, [below]: value } });
+    await run('rekey', at('group_vars'), '-r', mine.recipient, '-r', other.recipient);
+    expect(await readersOf(read(top))).toEqual(['mine', 'other']);
+
+    await run('rekey');
+    expect([await readersOf(read(top)), await readersOf(read(below))]).toEqual([['mine'], ['mine', 'other']]);
+  });
+
   test('rekey says only what the ciphertext tells about added keys', async () => {
     const third = await createTestIdentity();
     const { run, messages } = createProject({

@@ -19,6 +19,7 @@ const hasLoadedFiles = startedAfter(kubeletService, [kubeletConfig, flagsFile]);
 const passCopies = passToRollback(kubeletService, {
   save: sh`cp -p ${config} ${flags} "$saved"`,
   restore: sh`cp -p "$saved/config.yaml" "$saved/kubeadm-flags.env" /var/lib/kubelet/`,
+  hasLoadedFiles,
 });
 
 /** An incomplete copy is from before the first write, or from after the last check. */

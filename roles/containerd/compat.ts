@@ -53,6 +53,7 @@ const passCopies = passToRollback(unitName, {
     restoreFiles(paths),
     sh`[ -z "$unrestored" ]`,
   ),
+  hasLoadedFiles,
 });
 
 const finished = command("finish an interrupted change of containerd's settings", {

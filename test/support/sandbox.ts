@@ -95,3 +95,9 @@ export async function sandbox(options: SandboxOptions = {}): Promise<Sandbox> {
     },
   };
 }
+
+/** The same sandbox, in which each wait ends after its first attempt. */
+export const withoutWaits = (box: Sandbox): Sandbox => ({
+  ...box,
+  environment: { ...box.environment, wrap: [...(box.environment.wrap ?? []), 'env', 'KONVERGE_PATIENCE=0'] },
+});

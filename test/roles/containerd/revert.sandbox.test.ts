@@ -8,12 +8,13 @@ import { runLocalPlay } from '../../support/local-play.ts';
 import { serveRelease, shellStub } from '../../support/release-archive.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { createRoleMachine, runRole } from '../../support/role-machine.ts';
+import { withoutWaits } from '../../support/sandbox.ts';
 
 const unitPath = '/etc/systemd/system/containerd.service';
 const mirror = { mirrors: ['https://mirror.test'] };
 const broken = { environment: { BROKEN: '1' }, restrictOomScoreAdj: true };
 
-/** containerd, ctr and systemd are stubs. The unit fails if it has the variable BROKEN. */
+/** containerd, ctr and systemd are stubs. The unit fails if it has the variable BROKEN, and the CRI plugin if /etc/no-cri exists. */
 async function createHost() {
   const box = await createRoleMachine();
   const shell = async (script: Script) => (await runOn('dash', script, box.environment)).stdout.toString();
@@ -23,7 +24,7 @@ async function createHost() {
     'bin/containerd': shellStub('cat /etc/containerd/config.toml 2>/dev/null; :'),
     'bin/containerd-shim-runc-v2': shellStub(':'),
     'bin/ctr': shellStub(
-      '[ "$(systemctl show --value -p ActiveState)" != active ] || echo "io.containerd.grpc.v1 cri linux/amd64 ok"',
+      '[ "$(systemctl show --value -p ActiveState)" != active ] || [ -e /etc/no-cri ] || echo "io.containerd.grpc.v1 cri linux/amd64 ok"',
     ),
   });
   const step = (vars: object = {}) =>
@@ -119,6 +120,20 @@ describe('after 0.19.0 was killed during a change of the unit', () => {
     await expect(run({ environment: { BROKEN: '1' } })).rejects.toThrow(/rolled back/);
     expect(await box.get(unitPath)).toBe(previous);
     expect(await shell(sh`systemctl show -p ActiveState`)).toBe('ActiveState=active\n');
+  });
+
+  test('a containerd that runs with the new unit, but without its CRI plugin, restarts with the copy', async () => {
+    const { box, step, run, countRestarts, previous } = await interrupt('NEW');
+    await run(changed);
+    await box.put(copy, previous);
+    await box.put('/etc/no-cri', '');
+    const restarts = await countRestarts();
+
+    await expect(runRole(withoutWaits(box), step(changed))).rejects.toThrow(
+      /rolled back the changes of an interrupted/,
+    );
+    expect(await box.get(unitPath)).toBe(previous);
+    expect(await countRestarts()).toBe(restarts + 1);
   });
 
   test('a stopped containerd starts with the new unit, as the plan of 0.19.0 has it', async () => {

@@ -10,7 +10,7 @@ import { fakeSystemd } from '../../support/fake-systemctl.ts';
 import { runLocalPlay } from '../../support/local-play.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { runRole } from '../../support/role-machine.ts';
-import { sandbox } from '../../support/sandbox.ts';
+import { sandbox, withoutWaits } from '../../support/sandbox.ts';
 
 /** A node with a running kubelet. systemd and curl are stubs. */
 async function createNode(name = 'web1') {
@@ -123,6 +123,19 @@ describe('after 0.19.0 was killed before it restarted the kubelet', () => {
     expect((await runOn('dash', sh`systemctl show -p ActiveState`, down.environment)).stdout.toString()).toBe(
       'ActiveState=active\n',
     );
+  });
+
+  test('a kubelet that runs with the new value, but is not healthy, restarts with the copies', async () => {
+    const { box, previous } = await interrupt();
+    const systemctl = (await runOn('dash', sh`cat "$(command -v systemctl)"`, box.environment)).stdout.toString();
+    await box.stub('systemctl', systemctl.replace('started() {', `started() { cp ${configFile} /etc/loaded\n`));
+    await runRole(box, step(130));
+    await box.put(`${earlierCopies}/config.yaml`, previous);
+    await box.put(`${earlierCopies}/kubeadm-flags.env`, (await box.get(flagsFile)) ?? '');
+    await box.stub('curl', '! grep -q 130 /etc/loaded && echo ok');
+
+    await expect(runRole(withoutWaits(box), step(130))).rejects.toThrow(/rolled back the changes of an interrupted/);
+    expect(await box.get('/etc/loaded')).toBe(previous);
   });
 
   test('a restart that fails restores the copies', async () => {

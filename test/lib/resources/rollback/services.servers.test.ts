@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { connectionLost } from '../../../../lib/core/errors.ts';
 import {
   type Ensurable,
@@ -200,6 +200,25 @@ test('a run rolls back the changes that a killed run of 387ac8fb has left', asyn
   const { errors } = await run(box, () => app('wrong\n'));
   expect(errors).toEqual([expect.stringMatching(/rolled back the changes of an interrupted run$/)]);
   expect(await state(box)).toBe('active good good');
+});
+
+test('a host without its turn keeps its unconfirmed changes if only a service that should not run is down', async () => {
+  const withOld = (content: string) => withRollback(service('old', { running: false }), ...app(content).slice(0, -1));
+  const boxes = await Promise.all([installed(), installed()]);
+  await run(boxes[1], () => killedAfter(withOld('better\n').slice(0, -1)));
+
+  let hasTried = false;
+  const inOrder = tasks('in-order', async ({ host, ensure, check }) => {
+    if (check) return;
+    if (host.name === 'web2') await vi.waitUntil(() => hasTried, { timeout: 120_000 });
+    await ensure(withOld('crash\n')).finally(() => (hasTried = true));
+  });
+  const events = await runLocalPlay(inOrder, 2, (name) => boxes[Number(name.slice(3)) - 1].environment);
+
+  expect(events.findLast((event) => event.type === 'host-failed')?.error.message).toBe(
+    'not changed, because a change failed on web1',
+  );
+  expect(await state(boxes[1])).toMatch(/^active better better group-\w+$/);
 });
 
 test('a role that catches the failure applies its fallback on all hosts', async () => {

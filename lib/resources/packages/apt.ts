@@ -44,12 +44,15 @@ export const defineRefresh: Script = sh`refresh() { tool 'apt-get update' update
 export const hasUnfinishedDpkgRun: Script = sh`{ ls /var/lib/dpkg/updates | grep -qx '[0-9]*' ||
   dpkg-query -W -f ${'${db:Status-Status}\\n'} | grep -qvx -e installed -e config-files -e not-installed; }`;
 
+/** With `APT::Get::AutomaticRemove`, apt would reject `--no-remove`. */
+const fixBrokenArguments = ['install', '--fix-broken', '--no-remove', '-o', 'APT::Get::AutomaticRemove=false'];
+
 /**
  * Finishes an interrupted transaction, even if some of its packages were never unpacked. A failure is left to the next
  * command, which may replace the package that cannot be configured.
  */
 const finishInterruptedRun: Script = sh`tool 'dpkg --configure -a' finish || case $stderr in
-  *'dependency problems'*) tool 'apt-get install --fix-broken' apt install --fix-broken --no-remove >&2 ;;
+  *'dependency problems'*) tool 'apt-get install --fix-broken' apt ${fixBrokenArguments} >&2 ;;
 esac`;
 
 /** Is called before apt removes a package to install `specs`. @throws to keep it from doing so */
@@ -145,7 +148,7 @@ done`;
 export async function aptUpgradeExcept(host: Writer, exclude: readonly string[]): Promise<void> {
   const what = 'apt-get upgrade';
   const upgrade = sh`tool 'dpkg --configure -a' finish
-if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except install --fix-broken --no-remove || fail; fi
+if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except ${fixBrokenArguments} || fail; fi
 tool ${what} apt_except ${upgradeArguments} || fail
 ${resumeStoppedUnits}`;
   await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), upgrade), { what });

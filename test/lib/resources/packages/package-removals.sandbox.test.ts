@@ -18,11 +18,12 @@ import {
   tasks,
 } from '../../../../lib/index.ts';
 import { formatChanges } from '../../../../lib/report/changes.ts';
+import { aptUpgradeExcept } from '../../../../lib/resources/packages/apt.ts';
 import { takeProjectNotes } from '../../../../lib/testing/project-notes.ts';
 import { runLocalPlay } from '../../../support/local-play.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
-import { noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
+import { converge, localWriter, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 
 // What transactions and `autoremove` take away, with the real apt and dnf in an overlay.
 
@@ -166,6 +167,17 @@ describe('apt', { timeout: 120_000 }, () => {
     await box.inside(sh`echo 'APT::Get::AutomaticRemove true;' >/etc/apt/apt.conf.d/99remove`);
     await expectInBothModes(box, [role('app', pkg('rpc'))], ['install rpc']);
     await expectInBothModes(box, [role('base', pkg('wall')), role('app', pkg('rival'))], [losesWall]);
+  });
+
+  test.each([
+    ['pkgUpgrade', (box: PackageSandbox) => converge('dash', pkgUpgrade(), box)],
+    ['os-patch', (box: PackageSandbox) => aptUpgradeExcept(localWriter('dash', box), [])],
+  ])('%s finishes an interrupted installation on a host with AutomaticRemove', async (_, upgrade) => {
+    const box = await host('apt', 'wall');
+    await box.inside(sh`echo 'APT::Get::AutomaticRemove true;' >/etc/apt/apt.conf.d/99remove
+dpkg --unpack ${repos.apt}/nfs_1.0-1_all.deb`);
+    await upgrade(box);
+    expect(await box.inside(sh`dpkg-query -s nfs rpc | grep -c '^Status: install ok installed'`)).toContain('2');
   });
 
   test("a mark concerns no handler of a resource that rebuilds the package's probe", async () => {

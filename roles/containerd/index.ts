@@ -36,14 +36,13 @@ const role = defineRole({
     const startupFiles = [config, unitFile, ...proxy.files];
     const restartOn = [release.programs, ...startupFiles];
 
-    // On its own, because withRollback reads what it leaves.
-    await ensure(finishLegacyRollback);
     await ensure(
       preconditions(vars),
       // The programs are not rolled back, because a newer containerd may have migrated its data.
       release.install({ takeoverOf: [...startupFiles, ...hostsFiles] }),
       leftovers.record,
       hostsFiles,
+      finishLegacyRollback,
       withRollback(
         config,
         proxy.files,

@@ -129,6 +129,8 @@ describe('after 0.19.0 was killed during a change of the unit', () => {
     await box.put('/etc/no-cri', '');
     const restarts = await countRestarts();
 
+    // The first run hands the copy over after its rollback has been read, so only the second can restore it.
+    await expect(runRole(withoutWaits(box), step(changed))).rejects.toThrow(/CRI plugin is ready/);
     await expect(runRole(withoutWaits(box), step(changed))).rejects.toThrow(
       /rolled back the changes of an interrupted/,
     );

@@ -30,14 +30,14 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   const { path, recipients: requested } = parseSubcommand(args, ['recipient'], example);
   const folders = path === undefined ? findVarsFolders(context.root) : [path];
 
-  const updates: RekeyedFile[] = [];
+  const found: RekeyedFile[] = [];
   for (const file of folders.flatMap(listVarsFiles)) {
     const rekeyed = await rekeyFile(file, requested, context);
-    if (rekeyed !== undefined) updates.push(rekeyed);
+    if (rekeyed !== undefined) found.push(rekeyed);
   }
-  if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
-  if (path === undefined) refuseReadersOfSubfolders(updates, context);
+  if (found.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
 
+  const updates = path === undefined ? withoutReadersOfSubfolders(found, context) : found;
   for (const { file, content } of updates) await writeFileAtomically(file, content);
 
   const additions = updates.flatMap(({ file, added }) => added.map((text) => ({ name: displayPath(file), text })));
@@ -47,23 +47,40 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   return [...groupBy(updates, ({ readers }) => readers.list).values()].map(formatUpdates).join('');
 }
 
-/** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
-function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
-  for (const { file, readers, changesReaders } of updates) {
-    if (readers.list === undefined || !changesReaders) continue;
+/** Returns the keys that a file may gain, and that only the list of a subfolder has. */
+function findKeysOfSubfolder({ readers, added }: RekeyedFile, { root }: SecretsContext): readonly string[] {
+  if (readers.list === undefined || added.length === 0) return [];
 
-    const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
-    const others = readers.keys.filter((key) => !topKeys.includes(key));
-    if (others.length === 0) continue;
+  const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
+  return readers.keys.filter((key) => !topKeys.includes(key));
+}
 
-    const list = displayPath(readers.list);
+/**
+ * Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. Returns the files that
+ * gain no key of such a list, and reports those that may already have its readers.
+ * @throws BadInput if a file certainly has other readers
+ */
+function withoutReadersOfSubfolders(files: readonly RekeyedFile[], context: SecretsContext): readonly RekeyedFile[] {
+  const doubtful = files.filter((each) => findKeysOfSubfolder(each, context).length > 0);
+  const commandFor = ({ file }: RekeyedFile): string => `${context.program} rekey ${displayPath(dirname(file))}`;
+
+  const changing = doubtful.find(({ changesReaders }) => changesReaders);
+  if (changing !== undefined) {
+    const list = displayPath(changing.readers.list ?? recipientsFile);
+    const keys = findKeysOfSubfolder(changing, context).join(', ');
     throw badInput(
-      `${displayPath(file)} may gain readers that only ${list} has: ${others.join(', ')}; nothing was written`,
+      `${displayPath(changing.file)} may gain readers that only ${list} has: ${keys}; nothing was written`,
       {
-        fix: `if they should read it, run \`${program} rekey ${displayPath(dirname(file))}\`, and then this command again; otherwise correct or delete ${list}`,
+        fix: `if they should read it, run \`${commandFor(changing)}\`, and then this command again; otherwise correct or delete ${list}`,
       },
     );
   }
+
+  for (const each of doubtful) {
+    const advice = `if you have replaced a key in its list, run \`${commandFor(each)}\``;
+    context.log(`${displayPath(each.file)} was not re-encrypted, because it has its own readers; ${advice}`);
+  }
+  return files.filter((each) => !doubtful.includes(each));
 }
 
 /** Formats files that have the same readers. */

@@ -79,6 +79,20 @@ describe('readers', () => {
     expect([await readersOf(read(top)), await readersOf(read(below))]).toEqual([['mine'], ['mine', 'other']]);
   });
 
+  test('rekey skips a file whose subfolder lists as many keys as it has readers', async () => {
+    const third = await createTestIdentity();
+    const file = 'group_vars/production/vars.yaml';
+    const list = { 'group_vars/production/.age-recipients': `${mine.recipient}\n${third.recipient}` };
+    const files = { ...list, [file]: `a: ${ageBlock(await mine.encrypt('x'))}` };
+    const { at, run, read, messages } = createProject({ files });
+    await run('rekey', at('group_vars'), '-r', mine.recipient, '-r', other.recipient);
+    const before = read(file);
+
+    await run('rekey');
+    expect(read(file)).toBe(before);
+    expect(messages.join('\n')).toMatch(/vars\.yaml was not re-encrypted.*rekey \S*group_vars\/production`/);
+  });
+
   test('rekey says only what the ciphertext tells about added keys', async () => {
     const third = await createTestIdentity();
     const { run, messages } = createProject({

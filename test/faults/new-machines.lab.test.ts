@@ -19,7 +19,10 @@ import { groups, hostNames } from '../lab/layout.ts';
 /** Recovers a cluster on new machines from a backup, following docs/operations/backup-restore.md. */
 
 const succeeded = { code: 0, failures: [] };
-const withoutNetwork = ['--skip-tags', 'network,calico,network-ready,addons,verify'];
+const withoutNetwork = [
+  '--skip-tags',
+  'network,network-manifest,calico,network-ready,kube-proxy-removal,addons,verify',
+];
 const podSubnetOf = (name: string): string => kubectl(`get node ${name} -o jsonpath={.spec.podCIDR}`);
 
 it('new machines use the CA from the backup, and restore recovers the objects', () => {

@@ -136,9 +136,8 @@ class Group implements Rollback {
 
   /** A host that may not try the change stays as it is, unless an interrupted run has left its service down. */
   async #failWithoutTurn(error: KonvergeError): Promise<never> {
-    // A service that is meant to be stopped does not differ.
-    const isDown = (item: Item): boolean => this.#differs(item) && toEntry(item).undo.isRunning === false;
-    const isLeftDown = this.#saved.wasPending && this.#members.some(isDown);
+    const isDown = ({ undo }: Entry): boolean => !undo.isRunning && !undo.shouldBeStopped;
+    const isLeftDown = this.#saved.wasPending && this.#services.some(isDown);
     throw isLeftDown ? await this.#restore(error, false) : error;
   }
 

@@ -72,12 +72,6 @@ async function findFormerReaders(ciphertext: Buffer, env: Environment): Promise<
   return { count: await countRecipients(ciphertext), own: [...own] };
 }
 
-/** Whether a ciphertext may already have exactly these readers: their number is right, and so are the user's own keys. */
-export async function mayHaveReaders(ciphertext: Buffer, { keys }: Readers, env: Environment): Promise<boolean> {
-  const { count, own } = await findFormerReaders(ciphertext, env);
-  return count === keys.length && own.every((key) => keys.includes(key));
-}
-
 /** Says whom encrypting again adds. Returns undefined if that is certainly nobody. */
 export async function describeNewReaders(
   ciphertext: Buffer,

@@ -1,5 +1,5 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { groupBy } from '../../lib/core/objects.ts';
@@ -10,7 +10,7 @@ import { readRecipientsFile, recipientsFile } from '../../lib/secrets/recipients
 import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, type SecretsContext } from './arguments.ts';
-import { describeNewReaders, displayPath, findReaders, mayHaveReaders, type Readers } from './readers.ts';
+import { describeNewReaders, displayPath, findReaders, type Readers } from './readers.ts';
 
 interface RekeyedFile {
   readonly file: string;
@@ -20,8 +20,6 @@ interface RekeyedFile {
   readonly readers: Readers;
   /** The distinct results of `describeNewReaders`. */
   readonly added: readonly string[];
-  /** Whether a value was certainly encrypted for other readers than these, and may gain one. */
-  readonly changesReaders: boolean;
 }
 
 /** Re-encrypts all values and files in a directory, each for its recipients. Writes nothing if one of them fails. */
@@ -30,14 +28,14 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   const { path, recipients: requested } = parseSubcommand(args, ['recipient'], example);
   const folders = path === undefined ? findVarsFolders(context.root) : [path];
 
-  const found: RekeyedFile[] = [];
+  const updates: RekeyedFile[] = [];
   for (const file of folders.flatMap(listVarsFiles)) {
     const rekeyed = await rekeyFile(file, requested, context);
-    if (rekeyed !== undefined) found.push(rekeyed);
+    if (rekeyed !== undefined) updates.push(rekeyed);
   }
-  if (found.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
+  if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
+  if (path === undefined) refuseReadersOfSubfolders(updates, context);
 
-  const updates = path === undefined ? withoutReadersOfSubfolders(found, context) : found;
   for (const { file, content } of updates) await writeFileAtomically(file, content);
 
   const additions = updates.flatMap(({ file, added }) => added.map((text) => ({ name: displayPath(file), text })));
@@ -47,40 +45,26 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   return [...groupBy(updates, ({ readers }) => readers.list).values()].map(formatUpdates).join('');
 }
 
-/** Returns the keys that a file may gain, and that only the list of a subfolder has. */
-function findKeysOfSubfolder({ readers, added }: RekeyedFile, { root }: SecretsContext): readonly string[] {
-  if (readers.list === undefined || added.length === 0) return [];
+/** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
+function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
+  // A command for the subfolder alone would leave a revoked key in the other files.
+  const commands = findVarsFolders(root).map((folder) => `\`${program} rekey ${displayPath(folder)}\``);
 
-  const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
-  return readers.keys.filter((key) => !topKeys.includes(key));
-}
+  for (const { file, readers, added } of updates) {
+    if (readers.list === undefined || added.length === 0) continue;
 
-/**
- * Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. Returns the files that
- * gain no key of such a list, and reports those that may already have its readers.
- * @throws BadInput if a file certainly has other readers
- */
-function withoutReadersOfSubfolders(files: readonly RekeyedFile[], context: SecretsContext): readonly RekeyedFile[] {
-  const doubtful = files.filter((each) => findKeysOfSubfolder(each, context).length > 0);
-  const commandFor = ({ file }: RekeyedFile): string => `${context.program} rekey ${displayPath(dirname(file))}`;
+    const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
+    const others = readers.keys.filter((key) => !topKeys.includes(key));
+    if (others.length === 0) continue;
 
-  const changing = doubtful.find(({ changesReaders }) => changesReaders);
-  if (changing !== undefined) {
-    const list = displayPath(changing.readers.list ?? recipientsFile);
-    const keys = findKeysOfSubfolder(changing, context).join(', ');
+    const list = displayPath(readers.list);
     throw badInput(
-      `${displayPath(changing.file)} may gain readers that only ${list} has: ${keys}; nothing was written`,
+      `${displayPath(file)} may gain readers that only ${list} has: ${others.join(', ')}; nothing was written`,
       {
-        fix: `if they should read it, run \`${commandFor(changing)}\`, and then this command again; otherwise correct or delete ${list}`,
+        fix: `if they should read it, run ${commands.join(' and ')}; otherwise correct or delete ${list}`,
       },
     );
   }
-
-  for (const each of doubtful) {
-    const advice = `if you have replaced a key in its list, run \`${commandFor(each)}\``;
-    context.log(`${displayPath(each.file)} was not re-encrypted, because it has its own readers; ${advice}`);
-  }
-  return files.filter((each) => !doubtful.includes(each));
 }
 
 /** Formats files that have the same readers. */
@@ -111,14 +95,10 @@ async function rekeyFile(
   const readers = await findReaders(requested, context, file);
   const decrypt = createDecryptor(context.env);
   const added = new Set<string>();
-  let changesReaders = false;
   const open = async (ciphertext: Buffer, kind: 'value' | 'file', at: string): Promise<Secret<string>> => {
     const plain = requirePlainText(await decrypt(ciphertext, kind), at);
     const addition = await describeNewReaders(ciphertext, readers, context.env);
-    if (addition !== undefined) {
-      added.add(addition);
-      changesReaders ||= !(await mayHaveReaders(ciphertext, readers, context.env));
-    }
+    if (addition !== undefined) added.add(addition);
     return plain;
   };
 
@@ -131,7 +111,7 @@ async function rekeyFile(
   }
   const after = replaceAgeValues(before, values, armored);
 
-  const result = { file, readers, added: [...added], changesReaders };
+  const result = { file, readers, added: [...added] };
   if (isWhole) return { ...result, content: await encrypt(composedSecret(after), readers.keys), values: 1 };
   return values.length === 0 ? undefined : { ...result, content: after, values: values.length };
 }

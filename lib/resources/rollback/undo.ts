@@ -23,8 +23,6 @@ export interface Undo {
   readonly records?: readonly string[];
   /** Set for a service. Other resources affect it, so it is saved before the first of them changes. */
   readonly isRunning?: boolean;
-  /** Whether the resource declares that its service must not run. */
-  readonly shouldBeStopped?: boolean;
 }
 
 /** A copy such as `{ ...service(…) }` keeps this key, and no field of a custom resource has it. */

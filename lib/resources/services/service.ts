@@ -130,7 +130,6 @@ export function serviceWithReload(
     ...undoneBy((state: ServiceState) => ({
       ...undoService(unit, user, reload.items.length > 0 ? reloadCommand : undefined),
       isRunning: isUp(state),
-      shouldBeStopped: desired.running === false || desired.masked === true,
       records: [startRecordPath(unit, user), ...markers, ...backupDirs],
     })),
   };

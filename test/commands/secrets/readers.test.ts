@@ -67,30 +67,21 @@ describe('readers', () => {
     expect(await readersOf(read(file))).toEqual(['mine', 'other']);
   });
 
-  test('rekey revokes a key at the top, although a subfolder has further readers', async () => {
-    const [top, below] = ['group_vars/all.yaml', 'group_vars/production/vars.yaml'];
-    const list = { 'group_vars/production/.age-recipients': `${mine.recipient}\n${other.recipient}` };
-    const value = `a: ${ageBlock(await mine.encrypt('x'))}`;
-    const { at, run, read } = createProject({ files: { ...list, [top]: value, [below]: value } });
-    await run('rekey', at('group_vars'), '-r', mine.recipient, '-r', other.recipient);
-    expect(await readersOf(read(top))).toEqual(['mine', 'other']);
-
-    await run('rekey');
-    expect([await readersOf(read(top)), await readersOf(read(below))]).toEqual([['mine'], ['mine', 'other']]);
-  });
-
-  test('rekey skips a file whose subfolder lists as many keys as it has readers', async () => {
+  test('the commands that rekey advises revoke a key in every folder', async () => {
     const third = await createTestIdentity();
-    const file = 'group_vars/production/vars.yaml';
+    const paths = ['group_vars/all.yaml', 'group_vars/production/vars.yaml', 'host_vars/web1.yaml'];
     const list = { 'group_vars/production/.age-recipients': `${mine.recipient}\n${third.recipient}` };
-    const files = { ...list, [file]: `a: ${ageBlock(await mine.encrypt('x'))}` };
-    const { at, run, read, messages } = createProject({ files });
-    await run('rekey', at('group_vars'), '-r', mine.recipient, '-r', other.recipient);
-    const before = read(file);
+    const value = `a: ${ageBlock(await mine.encrypt('x'))}`;
+    const files = { ...list, ...Object.fromEntries(paths.map((path) => [path, value])) };
+    const { at, run, read } = createProject({ files });
+    const readers = () => Promise.all(paths.map((path) => readersOf(read(path))));
+    for (const folder of ['group_vars', 'host_vars'])
+      await run('rekey', at(folder), '-r', mine.recipient, '-r', other.recipient);
+    expect(await readers()).toEqual(paths.map(() => ['mine', 'other']));
 
-    await run('rekey');
-    expect(read(file)).toBe(before);
-    expect(messages.join('\n')).toMatch(/vars\.yaml was not re-encrypted.*rekey \S*group_vars\/production`/);
+    const refusal = await run('rekey').catch((error) => error);
+    for (const [, folder] of refusal.details.fix.matchAll(/ rekey (\S+)`/g)) await run('rekey', folder);
+    expect(await readers()).toEqual(paths.map(() => ['mine']));
   });
 
   test('rekey says only what the ciphertext tells about added keys', async () => {

@@ -136,6 +136,7 @@ class Group implements Rollback {
 
   /** A host that may not try the change stays as it is, unless an interrupted run has left its service down. */
   async #failWithoutTurn(error: KonvergeError): Promise<never> {
+    // That includes a service that should be stopped: its replacement may not have started.
     const isLeftDown = this.#saved.wasPending && this.#services.some(({ undo }) => !undo.isRunning);
     throw isLeftDown ? await this.#restore(error, false) : error;
   }

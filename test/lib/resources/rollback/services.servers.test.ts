@@ -202,10 +202,14 @@ test('a run rolls back the changes that a killed run of 387ac8fb has left', asyn
   expect(await state(box)).toBe('active good good');
 });
 
-test('a host without its turn keeps its unconfirmed changes if only a service that should not run is down', async () => {
+test('a host without its turn starts the service that a killed run has stopped', async () => {
   const withOld = (content: string) => withRollback(service('old', { running: false }), ...app(content).slice(0, -1));
-  const boxes = await Promise.all([installed(), installed()]);
+  const oldUnit = unit('old.service', { content: '[Service]\nExecStart=/bin/sleep infinity\n' });
+  const both = () => [oldUnit, service('old', { running: true }), app('good\n')];
+  const boxes = await Promise.all([installed(both), installed(both)]);
+  const oldState = () => output(boxes[1], sh`systemctl is-active old`);
   await run(boxes[1], () => killedAfter(withOld('better\n').slice(0, -1)));
+  expect(await oldState()).toBe('inactive');
 
   let hasTried = false;
   const inOrder = tasks('in-order', async ({ host, ensure, check }) => {
@@ -215,10 +219,10 @@ test('a host without its turn keeps its unconfirmed changes if only a service th
   });
   const events = await runLocalPlay(inOrder, 2, (name) => boxes[Number(name.slice(3)) - 1].environment);
 
-  expect(events.findLast((event) => event.type === 'host-failed')?.error.message).toBe(
-    'not changed, because a change failed on web1',
+  expect(events.findLast((event) => event.type === 'host-failed')?.error.message).toMatch(
+    /a change failed on web1.*rolled back the changes of an interrupted run$/,
   );
-  expect(await state(boxes[1])).toMatch(/^active better better group-\w+$/);
+  expect([await oldState(), await state(boxes[1])]).toEqual(['active', 'active good good']);
 });
 
 test('a role that catches the failure applies its fallback on all hosts', async () => {

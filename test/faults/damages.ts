@@ -46,6 +46,9 @@ const edited = (configMap: string, from: string, to: string): string =>
 const withoutImage = (name: string): string =>
   `c='/usr/local/bin/ctr -n k8s.io images'; $c rm $($c ls -q | grep /${name}:)`;
 const appendComment = "printf '# by hand\\n' >>";
+/** Replaces the file, because a write to a program that is running fails with "Text file busy". */
+const alteredProgram = (path: string): string =>
+  `cp -p ${path} ${path}.new && echo >>${path}.new && mv ${path}.new ${path}`;
 
 /** Applied in this order, so a damage that needs a tool precedes the one that breaks it. */
 export const damages: readonly Damage[] = [
@@ -135,7 +138,7 @@ export const damages: readonly Damage[] = [
   any('nerdctl')('file /etc/nerdctl/nerdctl.toml', 'ln -sfn /dev/null /etc/nerdctl/nerdctl.toml'),
   any('nerdctl')('archive nerdctl', 'chmod 0644 /usr/local/bin/nerdctl'),
   any('cni-plugins')('archive cni-plugins', 'rm -f /opt/cni/bin/portmap'),
-  any('cni-plugins')('archive cni-plugins', 'echo >>/opt/cni/bin/loopback'),
+  any('cni-plugins')('archive cni-plugins', alteredProgram('/opt/cni/bin/loopback')),
   any('cni-plugins')('archive cni-plugins', 'rm -f /var/lib/konverge/archives/cni-plugins'),
 
   // Repositories and packages.
@@ -169,7 +172,7 @@ export const damages: readonly Damage[] = [
   buildkit('unit buildkit.service', `${appendComment}${systemd}/buildkit.service`),
   buildkit('unit buildkit.service', `rm -f ${systemd}/buildkit.service`),
   buildkit('service buildkit.service', 'systemctl kill -s KILL buildkit; systemctl stop buildkit'),
-  any('runc')('download /usr/local/sbin/runc', 'echo >>/usr/local/sbin/runc'),
+  any('runc')('download /usr/local/sbin/runc', alteredProgram('/usr/local/sbin/runc')),
   containerd('file /etc/containerd/certs.d/mirror:5000/hosts.toml', 'rm -rf /etc/containerd/certs.d'),
   containerd(`file ${containerdConf}`, `${appendComment}${containerdConf}; systemctl restart containerd || :`),
   containerd(`file ${containerdConf}`, `rm -f ${containerdConf}`),

@@ -25,6 +25,10 @@ interface ConsumerState {
   readonly served: string;
 }
 
+/** Prints the seconds since the pod's process started, or fails if it has none. */
+const printProcessAge = (pod: StaticPod | Script): Script =>
+  sh`pid=$(${printStaticPodPid(pod)}) && ps -o etimes= -p "$pid"`;
+
 /** The sections that describe one component. `address` is the host address on which it listens. */
 function consumerSections({ name, paths, port }: Consumer, address: string): readonly (readonly [string, Script])[] {
   const [first = ''] = paths;
@@ -33,7 +37,7 @@ function consumerSections({ name, paths, port }: Consumer, address: string): rea
     served: sh`openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null`,
   };
   return Object.entries({
-    age: sh`pid=$(${printStaticPodPid(name)}) && ps -o etimes= -p "$pid"`,
+    age: printProcessAge(name),
     certificateAge: sh`now=$(date +%s); newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
 echo $((now - newest))`,
     ...(port !== undefined && serials),
@@ -110,11 +114,13 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
   );
 
 /**
- * Waits until the pods have a process. The controller manager and the scheduler exit if they lose their lease while the
- * API server of their node restarts, and the kubelet's back-off lasts up to five minutes.
+ * Waits until each pod has a process that has run for five seconds. The controller manager and the scheduler exit if they
+ * lose their lease while the API server of their node restarts, and a new process can exit just after its first health
+ * check. The kubelet's back-off lasts up to five minutes.
  */
 export function awaitProcesses(pods: readonly StaticPod[]): Script {
-  const isRunning = poll(sh`${printStaticPodPid(sh`"$pod"`)} >/dev/null`, { seconds: 330 });
+  const hasSettled = sh`age=$(${printProcessAge(sh`"$pod"`)}) && [ "$age" -ge 5 ]`;
+  const isRunning = poll(hasSettled, { seconds: 330 });
   return sh`for pod in ${pods}; do
   ${isRunning} || { echo "$pod has exited and did not start again: npx konverge status shows the cause" >&2; exit 1; }
 done`;
@@ -134,9 +140,9 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
       }
       const pods = restarts.map(({ pod }) => pod);
       await host.run(restartStaticPods(pods, api), { what: `restart ${pods.join(', ')}`, timeout: 600 });
-      const others = consumers.map(({ name }) => name).filter((name) => !pods.includes(name));
-      if (others.length > 0)
-        await host.run(awaitProcesses(others), { what: `wait for ${others.join(', ')}`, timeout: 900 });
+
+      const all = consumers.map(({ name }) => name);
+      await host.run(awaitProcesses(all), { what: `wait for ${all.join(', ')}`, timeout: 900 });
     },
   };
 }

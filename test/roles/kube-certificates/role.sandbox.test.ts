@@ -178,7 +178,8 @@ test.each([
   expect(changes).toEqual(
     pods.map((pod) => ({ path: `restart ${pod} (started before its certificates were renewed)` })),
   );
-  expect(ran.at(-1)?.text).toContain(`\nreplace_static_pods '' ${pods.join(' ')}\n`);
+  expect(ran.at(-2)?.text).toContain(`\nreplace_static_pods '' ${pods.join(' ')}\n`);
+  expect(ran.at(-1)?.text).toContain(`for pod in ${pods.join(' ')}; do`);
 });
 
 test('after a restart of some components, waits for the others, which may have lost their lease', async () => {
@@ -187,7 +188,7 @@ test('after a restart of some components, waits for the others, which may have l
   const { appliedChanges } = await interruptedCluster(true, consumers).run(role, 'mn02');
   const { ran = [] } = appliedChanges.find(({ name }) => name.startsWith('certificates-in-use')) ?? {};
   expect(ran.at(-2)?.text).toContain("\nreplace_static_pods '' etcd kube-apiserver\n");
-  expect(ran.at(-1)?.text).toContain('for pod in kube-controller-manager kube-scheduler; do');
+  expect(ran.at(-1)?.text).toContain('for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do');
 });
 
 test.each(shells)(
@@ -196,11 +197,27 @@ test.each(shells)(
     const folder = await tempDir();
     // The stub finds the scheduler at its second call, and never the controller manager.
     const pgrep = `case "$*" in *kube-scheduler*) [ -e ${folder}/asked ] && exit 0; : >${folder}/asked ;; esac; exit 1`;
-    const path = [await stubCommands({ pgrep })];
+    const path = [await stubCommands({ pgrep, ps: 'echo "    100"' })];
     expect(await runOn(shell, awaitProcesses(['kube-scheduler']), { path })).toMatchObject({ code: 0 });
     const script = awaitProcesses(['kube-controller-manager', 'kube-scheduler']);
     const { code, stderr } = await runOn(shell, script, { path, env: { KONVERGE_PATIENCE: '0' } });
     expect([code, String(stderr)]).toEqual([1, expect.stringMatching(/^kube-controller-manager has exited/)]);
+  },
+);
+
+test.each(shells)(
+  'awaitProcesses waits for the successor of a process that exits after its start (%s)',
+  async (shell) => {
+    const folder = await tempDir();
+    const ages = join(folder, 'ages');
+    writeFileSync(ages, '      3\n\n      0\n      5\n');
+    // Each call of the stub takes one line. The empty line stands for a process that has exited.
+    const ps = `age=$(head -n 1 ${ages}); sed -i 1d ${ages}; [ -n "$age" ] && echo "$age"`;
+    const path = [await stubCommands({ pgrep: 'echo 100', ps })];
+
+    const { code, stderr } = await runOn(shell, awaitProcesses(['kube-controller-manager']), { path });
+
+    expect([code, String(stderr), readFileSync(ages, 'utf8')]).toEqual([0, '', '']);
   },
 );
 

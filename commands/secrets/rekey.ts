@@ -47,24 +47,26 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
 
 /** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
 function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
-  // A command for the subfolder alone would leave a revoked key in the other files.
-  const commands = findVarsFolders(root).map((folder) => `\`${program} rekey ${displayPath(folder)}\``);
-
-  for (const { file, readers, added } of updates) {
-    if (readers.list === undefined || added.length === 0) continue;
+  const withAdditions = updates.filter(({ added }) => added.length > 0);
+  const problems: string[] = [];
+  const lists: string[] = [];
+  for (const [list, [{ file, readers }]] of groupBy(withAdditions, (update) => update.readers.list)) {
+    if (list === undefined) continue;
 
     const topKeys = readRecipientsFile(join(root, recipientsFile)).map(({ recipient }) => recipient);
     const others = readers.keys.filter((key) => !topKeys.includes(key));
     if (others.length === 0) continue;
 
-    const list = displayPath(readers.list);
-    throw badInput(
-      `${displayPath(file)} may gain readers that only ${list} has: ${others.join(', ')}; nothing was written`,
-      {
-        fix: `if they should read it, run ${commands.join(' and ')}; otherwise correct or delete ${list}`,
-      },
-    );
+    problems.push(`${displayPath(file)} may gain readers that only ${displayPath(list)} has: ${others.join(', ')}`);
+    lists.push(displayPath(list));
   }
+  if (problems.length === 0) return;
+
+  // A command for one subfolder would leave a revoked key in the other files. These apply every list, so the error names all.
+  const commands = findVarsFolders(root).map((folder) => `\`${program} rekey ${displayPath(folder)}\``);
+  throw badInput(`${problems.join('; ')}; nothing was written`, {
+    fix: `if all these keys should have access, run ${commands.join(' and ')}; otherwise correct or delete ${lists.join(' or ')}`,
+  });
 }
 
 /** Formats files that have the same readers. */

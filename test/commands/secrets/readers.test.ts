@@ -67,6 +67,27 @@ describe('readers', () => {
     expect(await readersOf(read(file))).toEqual(['mine', 'other']);
   });
 
+  test('the refusal of rekey names every list that its advice would apply', async () => {
+    const third = await createTestIdentity();
+    const value = `a: ${ageBlock(await mine.encrypt('x'))}`;
+    const files = {
+      'group_vars/a/.age-recipients': `${mine.recipient}\n${other.recipient}`,
+      'group_vars/a/one.yaml': value,
+      'group_vars/a/two.yaml': value,
+      'host_vars/b/.age-recipients': `${mine.recipient}\n${third.recipient}`,
+      'host_vars/b/vars.yaml': value,
+    };
+
+    const { message } = await createProject({ files })
+      .run('rekey')
+      .catch((error) => error);
+
+    expect(message.match(/\w+\/\.age-recipients has: \w+/g)).toEqual([
+      `a/.age-recipients has: ${other.recipient}`,
+      `b/.age-recipients has: ${third.recipient}`,
+    ]);
+  });
+
   test('the commands that rekey advises revoke a key in every folder', async () => {
     const third = await createTestIdentity();
     const paths = ['group_vars/all.yaml', 'group_vars/production/vars.yaml', 'host_vars/web1.yaml'];

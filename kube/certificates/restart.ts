@@ -25,10 +25,6 @@ interface ConsumerState {
   readonly served: string;
 }
 
-/** Prints the seconds since the pod's process started, or fails if it has none. */
-const printProcessAge = (pod: StaticPod | Script): Script =>
-  sh`pid=$(${printStaticPodPid(pod)}) && ps -o etimes= -p "$pid"`;
-
 /** The sections that describe one component. `address` is the host address on which it listens. */
 function consumerSections({ name, paths, port }: Consumer, address: string): readonly (readonly [string, Script])[] {
   const [first = ''] = paths;
@@ -37,7 +33,7 @@ function consumerSections({ name, paths, port }: Consumer, address: string): rea
     served: sh`openssl s_client -connect ${`${address}:${port}`} </dev/null 2>/dev/null | openssl x509 -noout -serial 2>/dev/null`,
   };
   return Object.entries({
-    age: printProcessAge(name),
+    age: sh`pid=$(${printStaticPodPid(name)}) && ps -o etimes= -p "$pid"`,
     certificateAge: sh`now=$(date +%s); newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
 echo $((now - newest))`,
     ...(port !== undefined && serials),
@@ -114,16 +110,21 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
   );
 
 /**
- * Waits until each pod has a process that has run for five seconds. The controller manager and the scheduler exit if they
- * lose their lease while the API server of their node restarts, and a new process can exit just after its first health
- * check. The kubelet's back-off lasts up to five minutes.
+ * Waits until each pod keeps the same process for five seconds. The controller manager and the scheduler exit if they lose
+ * their lease while the API server of their node restarts, and a new process can exit just after its first health check.
+ * The kubelet's back-off lasts up to five minutes.
  */
 export function awaitProcesses(pods: readonly StaticPod[]): Script {
-  const hasSettled = sh`age=$(${printProcessAge(sh`"$pod"`)}) && [ "$age" -ge 5 ]`;
-  const isRunning = poll(hasSettled, { seconds: 330 });
-  return sh`for pod in ${pods}; do
-  ${isRunning} || { echo "$pod has exited and did not start again: npx konverge status shows the cause" >&2; exit 1; }
-done`;
+  const printPid = printStaticPodPid(sh`"$pod"`);
+  return sh`keep_running() {
+  pids=' '
+  for pod in ${pods}; do pids="$pids$(${printPid}) " || return 1; done
+  sleep 5
+  for pod in ${pods}; do
+    case $pids in *" $(${printPid} || echo none) "*) ;; *) return 1 ;; esac
+  done
+}
+${poll(sh`keep_running`, { seconds: 330 })} || { echo "$pod does not keep running: npx konverge status shows the cause" >&2; exit 1; }`;
 }
 
 /** Restarts the components that do not use the certificates on disk, all together. */

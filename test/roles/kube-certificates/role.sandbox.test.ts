@@ -191,35 +191,35 @@ test('after a restart of some components, waits for the others, which may have l
   expect(ran.at(-1)?.text).toContain('for pod in etcd kube-apiserver kube-controller-manager kube-scheduler; do');
 });
 
-test.each(shells)(
-  'awaitProcesses waits for a component in back-off, and names one that stays down (%s)',
-  async (shell) => {
-    const folder = await tempDir();
-    // The stub finds the scheduler at its second call, and never the controller manager.
-    const pgrep = `case "$*" in *kube-scheduler*) [ -e ${folder}/asked ] && exit 0; : >${folder}/asked ;; esac; exit 1`;
-    const path = [await stubCommands({ pgrep, ps: 'echo "    100"' })];
-    expect(await runOn(shell, awaitProcesses(['kube-scheduler']), { path })).toMatchObject({ code: 0 });
+describe.each(shells)('awaitProcesses (%s)', (shell) => {
+  /** Each call of the stub for pgrep takes the next answer. An empty one means that there is no process. */
+  async function runWith(answers: readonly string[], env = {}) {
+    const file = join(await tempDir(), 'answers');
+    writeFileSync(file, answers.map((pid) => `${pid}\n`).join(''));
+    const pgrep = `pid=$(head -n 1 ${file}); sed -i 1d ${file}; [ -n "$pid" ] && echo "$pid"`;
+    const path = [await stubCommands({ pgrep, sleep: ':' })];
     const script = awaitProcesses(['kube-controller-manager', 'kube-scheduler']);
-    const { code, stderr } = await runOn(shell, script, { path, env: { KONVERGE_PATIENCE: '0' } });
-    expect([code, String(stderr)]).toEqual([1, expect.stringMatching(/^kube-controller-manager has exited/)]);
-  },
-);
+    const { code, stderr } = await runOn(shell, script, { path, env });
+    return { code, stderr: String(stderr), unread: readFileSync(file, 'utf8') };
+  }
+  const stable = ['11', '20', '11', '20'];
 
-test.each(shells)(
-  'awaitProcesses waits for the successor of a process that exits after its start (%s)',
-  async (shell) => {
-    const folder = await tempDir();
-    const ages = join(folder, 'ages');
-    writeFileSync(ages, '      3\n\n      0\n      5\n');
-    // Each call of the stub takes one line. The empty line stands for a process that has exited.
-    const ps = `age=$(head -n 1 ${ages}); sed -i 1d ${ages}; [ -n "$age" ] && echo "$age"`;
-    const path = [await stubCommands({ pgrep: 'echo 100', ps })];
+  test.each([
+    ['is in back-off', ['']],
+    ['exits after its start', ['10', '20', '']],
+    ['is replaced', ['1', '20', '11']],
+  ])('waits for a component that %s', async (_, answers) => {
+    expect(await runWith([...answers, ...stable])).toEqual({ code: 0, stderr: '', unread: '' });
+  });
 
-    const { code, stderr } = await runOn(shell, awaitProcesses(['kube-controller-manager']), { path });
-
-    expect([code, String(stderr), readFileSync(ages, 'utf8')]).toEqual([0, '', '']);
-  },
-);
+  test.each([
+    ['stays down', 'kube-scheduler', ['10', '']],
+    ['keeps restarting', 'kube-controller-manager', ['10', '20', '11']],
+  ])('names a component that %s', async (_, pod, answers) => {
+    const { code, stderr } = await runWith(answers, { KONVERGE_PATIENCE: '0' });
+    expect([code, stderr]).toEqual([1, expect.stringMatching(`^${pod} does not keep running`)]);
+  });
+});
 
 test('withAnnotation changes only the annotation', () => {
   const text = `apiVersion: v1

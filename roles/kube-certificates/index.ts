@@ -28,7 +28,7 @@ const steps = { renew, 'take-up': restartConsumers } as const;
 async function renew(context: Context, vars: KubeCertificatesVars): Promise<void> {
   const { host, ensure, read, check } = context;
   const certificates = listCertificates(vars);
-  await ensure(pkg('openssl'));
+  await ensure(opensslInstalled());
   const initial = await read(certificatesProbe(certificates));
   await ensure(certificatesRenewed(certificates, initial, vars, getLifetime(context, vars)));
   if (check || etcdTopology(vars) === 'external') return;
@@ -37,6 +37,18 @@ async function renew(context: Context, vars: KubeCertificatesVars): Promise<void
   const [etcd] = listConsumers(vars);
   if (etcd === undefined || (await read(quorumProbe(defineStackedEtcdctl(controlPlaneTarget(context, vars)))))) return;
   await ensure(certificatesInUse([etcd], hostApiServer(host, vars)));
+}
+
+/**
+ * `site` does not declare openssl on every cluster, so it may be there as a dependency. Marking it as manually installed
+ * would be a change on a node that has nothing to renew.
+ */
+function opensslInstalled(): ReturnType<typeof pkg> {
+  const installed = pkg('openssl');
+  return {
+    ...installed,
+    diff: (state, prior) => installed.diff(state, prior).filter(({ isDetail }) => isDetail !== true),
+  };
 }
 
 function getLifetime({ host }: Context, settings: KubeCertificatesVars): Lifetime | undefined {

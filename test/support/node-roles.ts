@@ -12,10 +12,10 @@ export const workerRoles: NodeRoles = {
   network: [],
 };
 
-/** Adds the output of the package probe, which has no name, on a Debian host that has openssl. */
+export const opensslRow = 'openssl\t3\tinstalled\tinstall\n';
+
+/** Adds the output of the package probe, which has no name, on a Debian host. By default, that has openssl. */
 export const withOpenssl =
-  (answer: (host: string, script: string) => string | undefined) =>
+  (answer: (host: string, script: string) => string | undefined, rows = opensslRow) =>
   (host: string, script: string): string | undefined =>
-    script.includes(pkg('openssl').probe.script.text)
-      ? 'apt\nopenssl\t3\tinstalled\tinstall\n# dnf.conf\n'
-      : answer(host, script);
+    script.includes(pkg('openssl').probe.script.text) ? `apt\n${rows}# dnf.conf\n` : answer(host, script);

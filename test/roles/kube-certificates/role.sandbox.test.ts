@@ -16,7 +16,7 @@ import { kubeCertificates } from '../../../roles/kube-certificates/index.ts';
 import { certificatesProbe, certificatesRenewed, findDueCertificates } from '../../../roles/kube-certificates/renew.ts';
 import { clusterInput, clusterSettings } from '../../support/cluster-settings.ts';
 import { answerBeforeChanges, inventory } from '../../support/kubernetes-hosts.ts';
-import { withOpenssl } from '../../support/node-roles.ts';
+import { opensslRow, withOpenssl } from '../../support/node-roles.ts';
 import { runOn, shells, tempDir } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
@@ -133,7 +133,7 @@ test.each([
 });
 
 /** Control-plane nodes whose certificates were renewed after their components started. */
-const interruptedCluster = (hasQuorum: boolean, consumers = outdatedConsumers) =>
+const interruptedCluster = (hasQuorum: boolean, consumers = outdatedConsumers, packages = opensslRow) =>
   fakeHosts({
     hosts: inventory,
     answer: withOpenssl(
@@ -144,6 +144,7 @@ const interruptedCluster = (hasQuorum: boolean, consumers = outdatedConsumers) =
         'etcd-quorum': hasQuorum ? 'yes' : '',
         'etcd-state': '',
       }),
+      packages,
     ),
   });
 const outdated = { age: '100', certificateAge: '50', manifest: 'kind: Pod\nmetadata: {}\n' };
@@ -164,6 +165,15 @@ test('after an interruption between renewal and restart, restarts the components
     'mn02: gate the API server of mn02 is ready',
     'mn02: gate etcd is healthy with member mn02',
   ]);
+});
+
+test.each([
+  ['arrived as a dependency', `${opensslRow}auto openssl\n`, []],
+  ['is missing', '', ['mn02: pkg openssl']],
+])('with no certificate due, on a node whose openssl %s', async (_, packages, expected) => {
+  const role = kubeCertificates({ ...clusterInput(), step: 'renew' });
+  const result = await interruptedCluster(true, outdatedConsumers, packages).run(role, 'mn02', { check: true });
+  expect(result.said()).toEqual(expected);
 });
 
 test.each([

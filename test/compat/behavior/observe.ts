@@ -21,6 +21,7 @@ export const projects = {
   '44aa85de': '76bafa38',
   '371570b9': '76bafa38',
   '387ac8fb': '76bafa38',
+  '9420dc9c': '76bafa38',
 } as const;
 
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];

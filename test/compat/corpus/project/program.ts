@@ -19,6 +19,7 @@ export const releases = [
   '44aa85de',
   '371570b9',
   '387ac8fb',
+  '9420dc9c',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -14,7 +14,13 @@ import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
-import { matchesLegacyChanges, matchesOneOutcome, matchesPlainTask, withoutNewDetails } from './plan-wording.ts';
+import {
+  matchesLegacyChanges,
+  matchesOneOutcome,
+  matchesPlainTask,
+  withoutNewDetails,
+  withoutPackageMarks,
+} from './plan-wording.ts';
 import { createChangeHistory } from './rollback.ts';
 
 /** @throws BadInput if another program makes changes, because konverge cannot refuse those that are not planned */
@@ -48,9 +54,8 @@ export async function applyPlan(
     plays,
   );
 
-  const comparable = plan.konverge === konvergeVersion ? events : events.flatMap((event) => asPlanned(plan, event));
   // A check that has stopped has not seen all changes, so the missing ones are not drift.
-  const found = stop === undefined ? [...findDrift(plan, collectPlannedChanges(comparable))] : [];
+  const found = stop === undefined ? [...compareWithCheck(plan, events)] : [];
   const drift = found.filter(([host]) => !failedHosts.has(host));
   for (const [host, error] of drift) run.fail(host, undefined, error);
   const rejected = [...failedHosts, ...drift.map(([host]) => host)];
@@ -72,6 +77,14 @@ const listPaths = (plan: Plan, target: string): readonly string[] =>
 
 const findPlanned = ({ changes }: Plan, change: ResourceChange): PlannedChange | undefined =>
   changes.find((planned) => planned.host === change.host && toKey(planned) === toKey(change));
+
+/** Returns the drift of each host. In a plan of another release, some details may be missing or may be gone. */
+function compareWithCheck(plan: Plan, events: readonly RunEvent[]): ReadonlyMap<string, KonvergeError> {
+  if (plan.konverge === konvergeVersion) return findDrift(plan, collectPlannedChanges(events));
+
+  const required = { ...plan, changes: withoutPackageMarks(plan.changes) };
+  return findDrift(required, collectPlannedChanges(events.flatMap((event) => asPlanned(required, event))));
+}
 
 /** Returns the event as the release that wrote the plan would have reported it, if at all. */
 function asPlanned(plan: Plan, event: RunEvent): readonly RunEvent[] {

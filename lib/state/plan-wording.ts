@@ -41,3 +41,14 @@ export function matchesOneOutcome({ changes: planned }: ResourceChanges, current
 /** Leaves out the details that a plan does not list, because the release that wrote it may not have had them. */
 export const withoutNewDetails = (planned: readonly Change[], current: readonly Change[]): readonly Change[] =>
   current.filter(({ isDetail, path }) => isDetail !== true || planned.some((change) => change.path === redact(path)));
+
+const isPackageMark = ({ path }: Change): boolean => /^mark \S+ as manually installed$/.test(path);
+
+/** Leaves out the marks of packages. From 0.19.0 to 0.20.1, `renew` planned one that it no longer sets. */
+export function withoutPackageMarks<Planned extends ResourceChanges>(planned: readonly Planned[]): readonly Planned[] {
+  return planned.flatMap((resource) => {
+    if (resource.kind !== 'pkg') return [resource];
+    const changes = resource.changes.filter((change) => !isPackageMark(change));
+    return changes.length === 0 ? [] : [{ ...resource, changes }];
+  });
+}

@@ -32,7 +32,7 @@ async function applySavedPlan(version: string, planned: Changes, current: Change
   vi.stubGlobal('inventory', defineInventory({ vars, hosts: { here }, groups: {} }));
   const applied: string[] = [];
   const toResource = ([id, changes]: [string, readonly Change[]]): Resource<undefined> => ({
-    kind: 'sample',
+    kind: id === 'openssl' ? 'pkg' : 'sample',
     id,
     probe: { script: sh`:`, parse: () => undefined },
     diff: () => (applied.includes(id) ? [] : changes),
@@ -50,6 +50,8 @@ async function applySavedPlan(version: string, planned: Changes, current: Change
 
 const content = { path: 'content', from: 'a', to: 'b' };
 const detail = { path: 'time sources', from: 'old', to: 'new', isDetail: true };
+const mark = { path: 'mark openssl as manually installed', isDetail: true };
+const install = { path: 'install openssl' };
 const [expiry, user, home] = [expiryPath, 'remove user (uid 900)', 'remove /home/al'].map((path) => ({ path }));
 
 test.each<[string, string, Changes, Changes, string[]]>([
@@ -59,6 +61,10 @@ test.each<[string, string, Changes, Changes, string[]]>([
   ['new details', '0.15.1', { file: [content] }, { copy: [detail], file: [content, detail] }, ['copy', 'file']],
   ['the same details', '0.16.0', { file: [content, detail] }, { file: [content, detail] }, ['file']],
   ['other details', '0.16.0', { file: [content, detail] }, { file: [content, { ...detail, from: 'x' }] }, []],
+  ['a mark that is gone', '0.20.1', { openssl: [mark], file: [content] }, { file: [content] }, ['file']],
+  ['the same mark', '0.20.1', { openssl: [mark] }, { openssl: [mark] }, ['openssl']],
+  ['an installation in place of a mark', '0.20.1', { openssl: [mark] }, { openssl: [install] }, []],
+  ['a mark in place of an installation', '0.20.1', { openssl: [install] }, { openssl: [mark] }, []],
   ['a further change', '0.15.1', { file: [content] }, { file: [content, { path: 'mode' }] }, []],
   ['details that its own release did not see', konvergeVersion, { file: [content] }, { file: [content, detail] }, []],
 ])('a plan meets %s', async (_, version, planned, current, applied) => {

@@ -112,7 +112,7 @@ export const restartsProbe = (consumers: readonly PlannedConsumer[], address: st
 /**
  * Waits until each pod keeps the same process for five seconds. The controller manager and the scheduler exit if they lose
  * their lease while the API server of their node restarts, and a new process can exit just after its first health check.
- * The kubelet's back-off lasts up to five minutes.
+ * The kubelet's back-off lasts up to five minutes, and that of one component can follow that of the other.
  */
 export function awaitProcesses(pods: readonly StaticPod[]): Script {
   const printPid = printStaticPodPid(sh`"$pod"`);
@@ -124,7 +124,7 @@ export function awaitProcesses(pods: readonly StaticPod[]): Script {
     case $pids in *" $(${printPid} || echo none) "*) ;; *) return 1 ;; esac
   done
 }
-${poll(sh`keep_running`, { seconds: 330 })} || { echo "$pod does not keep running: npx konverge status shows the cause" >&2; exit 1; }`;
+${poll(sh`keep_running`, { seconds: 660 })} || { echo "$pod does not keep running: npx konverge status shows the cause" >&2; exit 1; }`;
 }
 
 /** Restarts the components that do not use the certificates on disk, all together. */

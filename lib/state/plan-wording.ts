@@ -45,7 +45,7 @@ export const withoutNewDetails = (planned: readonly Change[], current: readonly 
 const isPackageMark = ({ path }: Change): boolean => /^mark \S+ as manually installed$/.test(path);
 
 /** Leaves out the marks of packages. From 0.19.0 to 0.20.1, `renew` planned one that it no longer sets. */
-export function withoutPackageMarks<Planned extends ResourceChanges>(planned: readonly Planned[]): readonly Planned[] {
+export function withoutPackageMarks<Planned extends ResourceChanges>(planned: readonly Planned[]): Planned[] {
   return planned.flatMap((resource) => {
     if (resource.kind !== 'pkg') return [resource];
     const changes = resource.changes.filter((change) => !isPackageMark(change));

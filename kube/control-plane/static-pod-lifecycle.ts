@@ -19,6 +19,7 @@ import { type ClusterSettings } from '../kubeadm/settings.ts';
 import { upgradeMarker } from '../paths.ts';
 import { hostApiServer } from './nodes.ts';
 import {
+  controllerManagerLease,
   listStaticPods,
   printCrashLogs,
   printStaticPodPid,
@@ -83,13 +84,40 @@ exit $?`;
 }
 
 /** `replaceStaticPods` with each pod's own health check. A restart of etcd also adds its protection. */
-export const restartStaticPods = (pods: readonly StaticPod[], api: ApiServer, irreversible?: StaticPod): Script =>
-  lines(
-    ...(pods.includes('etcd') ? [addProtection(stagedManifestPath('etcd'))] : []),
-    replaceStaticPods(
-      pods.map((pod) => ({ pod, healthCheck: staticPodHealthCheck(pod, api), isIrreversible: pod === irreversible })),
-    ),
+export function restartStaticPods(pods: readonly StaticPod[], api: ApiServer, irreversible?: StaticPod): Script {
+  const replace = replaceStaticPods(
+    pods.map((pod) => ({ pod, healthCheck: staticPodHealthCheck(pod, api), isIrreversible: pod === irreversible })),
   );
+  const keepsControllerManager = pods.includes('kube-apiserver') && !pods.includes('kube-controller-manager');
+
+  return lines(
+    ...(pods.includes('etcd') ? [addProtection(stagedManifestPath('etcd'))] : []),
+    keepsControllerManager ? withLeaderRestart(replace, api) : replace,
+  );
+}
+
+/**
+ * Runs `restartApiServer`, and then restarts the node's controller manager if it has remained the leader. Its watches
+ * reconnect with a back-off of up to a minute. Meanwhile it sees no renewal of the Nodes' Leases, and can mark every Node
+ * and pod as not ready (kubernetes/kubernetes#138698). The script exits with the code of `restartApiServer`.
+ */
+export function withLeaderRestart(restartApiServer: Script, api: ApiServer): Script {
+  const printPid = printStaticPodPid('kube-controller-manager');
+  return sh`trap '' HUP PIPE
+${defineKubectl(api)}
+old_pid=$(${printPid})
+( ${restartApiServer}
+)
+code=$?
+
+is_old_process() { [ -n "$old_pid" ] && [ "$(${printPid})" = "$old_pid" ]; }
+is_leader() { k get --raw ${controllerManagerLease} 2>/dev/null | tr -d ' ' | grep -qF "\"holderIdentity\":\"$(uname -n)_"; }
+is_replaced() { ! is_old_process && { ${staticPodHealthCheck('kube-controller-manager', api)}; } >/dev/null; }
+if is_old_process && is_leader && kill -TERM "$old_pid"; then
+  ${poll(sh`is_replaced`, { seconds: 45 })}
+fi
+exit $code`;
+}
 
 /** `restartStaticPods` for one pod, whose new manifest is on stdin. */
 export const restartStaticPod = (pod: StaticPod, api: ApiServer): Script =>

@@ -16,6 +16,10 @@ export const listStaticPods = (settings: Pick<ClusterSettings, 'etcd'>): readonl
 
 export const staticPodManifestPath = (pod: StaticPod): string => `/etc/kubernetes/manifests/${pod}.yaml`;
 
+/** The API path of the Lease whose holder is the leading controller manager. */
+export const controllerManagerLease =
+  '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager';
+
 export const manifestProbe = (pod: StaticPod): Probe<string> => ({
   script: named('static-pod-manifest', sh`cat ${staticPodManifestPath(pod)}`),
   parse: (out) => out.toString('utf8'),

@@ -5,12 +5,12 @@ import { z } from 'zod';
 import { asKonvergeError } from '../../lib/index.ts';
 import { pollUntil, runState } from '../../lib/internal.ts';
 import { readsProbe } from '../api/request.ts';
+import { controllerManagerLease } from '../control-plane/static-pod.ts';
 import type { Drain } from './options.ts';
 
 /** Longer than a change of the leader takes with the default lease of 15 s. */
 const leaderSeconds = 30;
 
-const leasePath = '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-controller-manager';
 const podsPath = '/api/v1/namespaces/kube-system/pods?labelSelector=component=kube-controller-manager';
 
 const leaseSchema = z.object({ spec: z.object({ renewTime: z.string() }) });
@@ -30,7 +30,7 @@ export function awaitControllerManager(drain: Drain): Promise<void> {
 
 async function awaitRenewal(drain: Drain): Promise<void> {
   const readRenewal = async (): Promise<string | undefined> =>
-    leaseSchema.safeParse(await tryRead(drain, leasePath)).data?.spec.renewTime;
+    leaseSchema.safeParse(await tryRead(drain, controllerManagerLease)).data?.spec.renewTime;
   const first = await readRenewal();
   if (first === undefined || (await isElectionOff(drain))) return;
   await pollUntil(readRenewal, {

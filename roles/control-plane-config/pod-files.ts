@@ -75,7 +75,7 @@ export function reloadedPod(pod: StaticPod, { directory }: FileSet, api: ApiServ
       // A modification time in the future would cause a restart in every run.
       const script = sh`touch ${directory}/* || exit 1
 ${restartStaticPod(pod, api)}`;
-      await host.run(script, { stdin: withAnnotation(manifest, stamp), what: `restart ${pod}`, timeout: 400 });
+      await host.run(script, { stdin: withAnnotation(manifest, stamp), what: `restart ${pod}`, timeout: 500 });
     },
   };
 }

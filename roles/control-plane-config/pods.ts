@@ -112,7 +112,7 @@ export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Reso
     async apply(host, current) {
       const stdin = pod === 'etcd' && isValidManifest(current) ? keepBootstrapFlags(desired, current) : desired;
       const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restartStaticPod(pod, api));
-      await host.run(script, { stdin, what: `restart ${pod}`, timeout: 400 });
+      await host.run(script, { stdin, what: `restart ${pod}`, timeout: 500 });
     },
   };
 }

@@ -80,7 +80,7 @@ ${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
       await host.run(restart, {
         stdin: manifest.replace(imageLine, (_, key: string) => `${key}${ref}`),
         what: `restart etcd on the way to ${minorVersion(stackedEtcdVersion(settings))}`,
-        timeout: 400,
+        timeout: 500,
       });
     },
   };

@@ -12,10 +12,10 @@ import { stubCommands } from '../../support/stub-commands.ts';
 const api = { address: '127.0.0.1', port: 6443 };
 
 describe.each(shells)('%s', (shell) => {
-  /** A `sleep` stands for the controller manager. The stubs of pgrep and curl report a new, healthy one after its exit. */
-  async function restart({ holder = hostname(), code = 0, exitsByItself = false }) {
+  /** A `cat` stands for the controller manager. The stubs of pgrep and curl report a new, healthy one after its exit. */
+  async function restart({ holder = hostname(), code = 0, exitsByItself = false, flag = '--leader-elect=true' }) {
     const folder = await tempDir();
-    const manager = spawn('sleep', ['60']);
+    const manager = spawn('cat', [], { argv0: `cat ${flag}` });
     const exited = once(manager, 'exit');
     onTestFinished(() => void manager.kill('SIGKILL'));
 
@@ -37,6 +37,7 @@ describe.each(shells)('%s', (shell) => {
   test.each<[string, Parameters<typeof restart>[0], boolean]>([
     ['has remained the leader', {}, true],
     ['has remained the leader through a rollback', { code: 1 }, true],
+    ['runs without leader election', { holder: '', flag: '--leader-elect=false' }, true],
     ['is not the leader', { holder: `${hostname()}2` }, false],
     ['has restarted by itself', { exitsByItself: true }, false],
   ])('after a restart of the API server, a controller manager that %s', async (_, state, isRestarted) => {

@@ -83,6 +83,9 @@ replace_static_pods ${irreversible.join(' ')} ${names}
 exit $?`;
 }
 
+/** The timeout of `restartStaticPods`, in seconds. It covers a rollback, and the restart of a leading controller manager. */
+export const restartTimeout = 500;
+
 /** `replaceStaticPods` with each pod's own health check. A restart of etcd also adds its protection. */
 export function restartStaticPods(pods: readonly StaticPod[], api: ApiServer, irreversible?: StaticPod): Script {
   const replace = replaceStaticPods(

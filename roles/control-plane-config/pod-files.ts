@@ -7,6 +7,7 @@ import {
   previousManifestPath,
   printInterruptedPods,
   restartStaticPod,
+  restartTimeout,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import {
   componentFilesRoot,
@@ -75,7 +76,11 @@ export function reloadedPod(pod: StaticPod, { directory }: FileSet, api: ApiServ
       // A modification time in the future would cause a restart in every run.
       const script = sh`touch ${directory}/* || exit 1
 ${restartStaticPod(pod, api)}`;
-      await host.run(script, { stdin: withAnnotation(manifest, stamp), what: `restart ${pod}`, timeout: 500 });
+      await host.run(script, {
+        stdin: withAnnotation(manifest, stamp),
+        what: `restart ${pod}`,
+        timeout: restartTimeout,
+      });
     },
   };
 }

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { parseFirstDocument } from '../../kube/control-plane/other-static-pods.ts';
 import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import { restartStaticPod } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { restartStaticPod, restartTimeout } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { isProtectedManifest, protectionFlag } from '../../kube/etcd/protection.ts';
 import { keepCopyOfFile } from '../../kube/kubeadm/drift.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
@@ -112,7 +112,7 @@ export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Reso
     async apply(host, current) {
       const stdin = pod === 'etcd' && isValidManifest(current) ? keepBootstrapFlags(desired, current) : desired;
       const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restartStaticPod(pod, api));
-      await host.run(script, { stdin, what: `restart ${pod}`, timeout: 500 });
+      await host.run(script, { stdin, what: `restart ${pod}`, timeout: restartTimeout });
     },
   };
 }

@@ -7,7 +7,12 @@ import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { manifestProbe, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import { restartStaticPods, stagedManifestPath, stageManifest } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import {
+  restartStaticPods,
+  restartTimeout,
+  stagedManifestPath,
+  stageManifest,
+} from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { intermediateTag } from '../../kube/etcd/image.ts';
 import { checkStackedV2Entries, readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import {
@@ -80,7 +85,7 @@ ${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
       await host.run(restart, {
         stdin: manifest.replace(imageLine, (_, key: string) => `${key}${ref}`),
         what: `restart etcd on the way to ${minorVersion(stackedEtcdVersion(settings))}`,
-        timeout: 500,
+        timeout: restartTimeout,
       });
     },
   };

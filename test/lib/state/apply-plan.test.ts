@@ -52,7 +52,9 @@ const content = { path: 'content', from: 'a', to: 'b' };
 const detail = { path: 'time sources', from: 'old', to: 'new', isDetail: true };
 const mark = { path: 'mark openssl as manually installed', isDetail: true };
 const install = { path: 'install openssl' };
-const [expiry, user, home] = [expiryPath, 'remove user (uid 900)', 'remove /home/al'].map((path) => ({ path }));
+const expiry = { path: expiryPath };
+const user = { path: 'remove user (uid 900)' };
+const home = { path: 'remove /home/al' };
 
 test.each<[string, string, Changes, Changes, string[]]>([
   ['a possible expiry', '0.16.1', { al: [user, home] }, { al: [expiry, user, home] }, ['al']],

@@ -6,9 +6,9 @@ import { type AnyResource, type Probe, secret, sh, tasks } from '../../../lib/in
 import { publicKey } from '../../support/public-key.ts';
 
 const hosts = [host('a', '192.0.2.1'), host('b', '192.0.2.2')];
-const ensuring = (...resources: AnyResource[]): k.Step =>
+const ensuring = (...resources: k.Ensurable[]): k.Step =>
   tasks('test', async ({ ensure }) => void (await ensure(resources)));
-const changed = async (state: HostState, ...resources: AnyResource[]): Promise<readonly string[]> =>
+const changed = async (state: HostState, ...resources: k.Ensurable[]): Promise<readonly string[]> =>
   (await fakeHosts({ hosts, state }).run(ensuring(...resources), 'a')).appliedChanges.map(({ name }) => name);
 
 const key = publicKey('a');

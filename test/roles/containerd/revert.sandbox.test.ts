@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { describe, expect, test } from 'vitest';
+import { assert, describe, expect, test } from 'vitest';
 import { type Script, sh, unit } from '../../../lib/index.ts';
 import { backupDir, rollbackDir } from '../../../lib/internal.ts';
 import { touchStamp } from '../../../lib/resources/handlers/watch.ts';
@@ -93,7 +93,7 @@ describe('after 0.19.0 was killed during a change of the unit', () => {
     const previous = (await host.box.get(unitPath)) ?? '';
     await host.box.put(copy, previous);
     const content = previous.replace('OLD=1', `${variable}=1`);
-    await host.shell(touchStamp(unit('containerd.service', { content })));
+    await host.shell(touchStamp(unit('containerd.service', { content })) ?? assert.fail());
     await host.box.put(unitPath, content);
     return { ...host, previous };
   }

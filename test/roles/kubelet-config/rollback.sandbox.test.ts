@@ -1,4 +1,4 @@
-import { describe, expect, test, vi } from 'vitest';
+import { assert, describe, expect, test, vi } from 'vitest';
 import { earlierCopies } from '../../../kube/kubelet/earlier-rollback.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
 import { kubeletConfig as configFile } from '../../../kube/paths.ts';
@@ -28,7 +28,11 @@ async function countTrials(valueOf: (name: string) => string): Promise<number> {
   const names = [1, 2, 3, 4, 5, 6].map((i) => `web${i}`);
   const nodes = await Promise.all(names.map(createNode));
   const step = kubeletConfig.for(({ name }: HostView) => ({ kubeletExtraArgs: { 'provider-id': valueOf(name) } }));
-  const events = await runLocalPlay(step, names.length, (name) => nodes[names.indexOf(name)].environment);
+  const events = await runLocalPlay(
+    step,
+    names.length,
+    (name) => (nodes[names.indexOf(name)] ?? assert.fail()).environment,
+  );
   expect(events.filter(({ type }) => type === 'host-failed')).toEqual([]);
 
   const steps = events.flatMap((event) => {
@@ -75,7 +79,7 @@ describe('after 0.19.0 was killed before it restarted the kubelet', () => {
     await box.put(`${earlierCopies}/config.yaml`, previous);
     await box.put(`${earlierCopies}/kubeadm-flags.env`, (await box.get(flagsFile)) ?? '');
     const content = previous.replace('120', '130');
-    await runOn('dash', touchStamp(file(configFile, { content })), box.environment);
+    await runOn('dash', touchStamp(file(configFile, { content })) ?? assert.fail(), box.environment);
     await box.put(configFile, content);
     return { box, previous };
   }

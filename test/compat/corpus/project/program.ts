@@ -20,6 +20,7 @@ export const releases = [
   '371570b9',
   '387ac8fb',
   '9420dc9c',
+  'c637b682',
 ] as const;
 export type Release = (typeof releases)[number];
 

@@ -127,6 +127,17 @@ exit $code`;
 export const restartStaticPod = (pod: StaticPod, api: ApiServer): Script =>
   lines(stageManifest(pod), restartStaticPods([pod], api));
 
+/**
+ * `restartStaticPod` for etcd, which also restarts the API server with its current manifest. That is faster (see
+ * `replaceStaticPods`), and a load balancer sees a closed port instead of an API server that waits for etcd.
+ */
+export const restartEtcdWithApiServer = (api: ApiServer): Script => sh`${stageManifest('etcd')}
+cp ${staticPodManifestPath('kube-apiserver')} ${stagedManifestPath('kube-apiserver')} || exit 1
+${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
+
+/** Whether a manifest can be staged as it is: `install_interim` adds a line to its metadata, with kubeadm's indentation. */
+export const canStageManifest = (manifest: string): boolean => /^metadata:\n {2}\w/m.test(manifest);
+
 /** Stages the manifest on stdin for `replaceStaticPods`. */
 export const stageManifest = (pod: StaticPod): Script => sh`umask 077
 cat >${stagedManifestPath(pod)} || exit 1`;

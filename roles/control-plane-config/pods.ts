@@ -7,7 +7,7 @@ import { restartStaticPod, restartTimeout } from '../../kube/control-plane/stati
 import { isProtectedManifest, protectionFlag } from '../../kube/etcd/protection.ts';
 import { keepCopyOfFile } from '../../kube/kubeadm/drift.ts';
 import { parseDocuments } from '../../kube/manifests/cluster-manifest.ts';
-import { type Change, lines, type Resource, sh } from '../../lib/index.ts';
+import { type Change, lines, type Resource, type Script, sh } from '../../lib/index.ts';
 import { getAtPath, memoize } from '../../lib/internal.ts';
 
 const named = z.looseObject({ name: z.string() });
@@ -99,7 +99,12 @@ export const lacksProtection = (pod: StaticPod, current: string): boolean =>
   pod === 'etcd' && !isProtectedManifest(current);
 
 /** Updates a static pod manifest. If the pod then fails, rolls back and reports the pod's log. */
-export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Resource<string> {
+export function staticPod(
+  pod: StaticPod,
+  desired: string,
+  api: ApiServer,
+  restart: Script = restartStaticPod(pod, api),
+): Resource<string> {
   return {
     kind: 'static-pod',
     id: pod,
@@ -111,7 +116,7 @@ export function staticPod(pod: StaticPod, desired: string, api: ApiServer): Reso
     ],
     async apply(host, current) {
       const stdin = pod === 'etcd' && isValidManifest(current) ? keepBootstrapFlags(desired, current) : desired;
-      const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restartStaticPod(pod, api));
+      const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restart);
       await host.run(script, { stdin, what: `restart ${pod}`, timeout: restartTimeout });
     },
   };

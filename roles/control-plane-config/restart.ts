@@ -8,7 +8,7 @@ import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
 import { noteDrift } from '../../kube/kubeadm/drift.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { type Context, pkg } from '../../lib/index.ts';
+import { type Context, pkg, type Script } from '../../lib/index.ts';
 import {
   type ControlPlaneState,
   discardedFiles,
@@ -19,15 +19,19 @@ import {
 } from './pod-files.ts';
 import { identityChanges, isValidManifest, lacksProtection, podChanges, staticPod } from './pods.ts';
 
-/**
- * Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. A missing
- * protection of etcd counts as a change only with `protectEtcd`.
- */
+interface RestartOptions {
+  /** Counts a missing protection of etcd as a change. */
+  readonly protectEtcd?: boolean;
+  /** Replaces the script that restarts etcd with the manifest on stdin. */
+  readonly restartEtcd?: Script | undefined;
+}
+
+/** Restarts the changed pods one at a time, with health checks, while the node is out of the load balancers. */
 export async function restartChangedPods(
   context: Context,
   vars: ClusterSettings,
   state: ControlPlaneState,
-  { protectEtcd = false } = {},
+  { protectEtcd = false, restartEtcd }: RestartOptions = {},
 ): Promise<void> {
   const { pods } = state;
   const outdated = await restoreFilesInUse(context, vars, state);
@@ -48,7 +52,9 @@ export async function restartChangedPods(
   await context.ensure(pkg('openssl'));
   await takeOutOfService(context, vars);
   try {
-    for (const { pod, manifest } of changed) await restartPod(context, vars, pod, manifest);
+    for (const { pod, manifest } of changed) {
+      await restartPod(context, vars, pod, manifest, pod === 'etcd' ? restartEtcd : undefined);
+    }
   } catch (error) {
     // The failed pod was rolled back and is serving again, so clients need not wait for the next run.
     await returnToService(context, vars).catch(() => {});
@@ -75,7 +81,13 @@ function needsManifest(
 }
 
 /** `manifest` is undefined if only the pod's files were restored. */
-async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPod, manifest?: string): Promise<void> {
+async function restartPod(
+  context: Context,
+  vars: ClusterSettings,
+  pod: StaticPod,
+  manifest?: string,
+  restart?: Script,
+): Promise<void> {
   const { host, ensure } = context;
   const api = hostApiServer(host, vars);
   const files = findFileSet(vars, pod);
@@ -83,7 +95,7 @@ async function restartPod(context: Context, vars: ClusterSettings, pod: StaticPo
     await ensure(
       manifest === undefined
         ? files && reloadedPod(pod, files, api)
-        : [files && fileSetResources(files), staticPod(pod, manifest, api)],
+        : [files && fileSetResources(files), staticPod(pod, manifest, api, restart)],
       waitForApiServer(host.name, api),
     );
   } catch (error) {

@@ -6,13 +6,8 @@ import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
-import { manifestProbe, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
-import {
-  restartStaticPods,
-  restartTimeout,
-  stagedManifestPath,
-  stageManifest,
-} from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { manifestProbe } from '../../kube/control-plane/static-pod.ts';
+import { restartEtcdWithApiServer, restartTimeout } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { intermediateTag } from '../../kube/etcd/image.ts';
 import { checkStackedV2Entries, readStackedEtcdVersions, stackedEtcdVersion } from '../../kube/etcd/stacked-version.ts';
 import {
@@ -23,7 +18,7 @@ import {
   parseEtcdManifestVersion,
 } from '../../kube/etcd/versions.ts';
 import { type ClusterSettings, etcdTopology } from '../../kube/kubeadm/settings.ts';
-import { type Context, image, type Resource, sh } from '../../lib/index.ts';
+import { type Context, image, type Resource } from '../../lib/index.ts';
 import { assertNoProblems, minorVersion, parseVersion } from '../../lib/internal.ts';
 
 /** Returns the image that the local member must run before kubeadm upgrades it, or undefined if it needs none. */
@@ -65,14 +60,8 @@ export async function runIntermediateEtcd(context: Context, settings: ClusterSet
 
 const imageLine = /^([ -]*image: *)(\S+)/m;
 
-/**
- * Changes only the image: the flags in the vars may be those of the target version. Rolls back if etcd does not start.
- * The API server restarts too, which is faster: see `replaceStaticPods`.
- */
+/** Changes only the image: the flags in the vars may be those of the target version. Rolls back if etcd does not start. */
 function etcdImage(api: ApiServer, settings: ClusterSettings, ref: string): Resource<string> {
-  const restart = sh`${stageManifest('etcd')}
-cp ${staticPodManifestPath('kube-apiserver')} ${stagedManifestPath('kube-apiserver')} || exit 1
-${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
   return {
     kind: 'static-pod',
     id: 'etcd',
@@ -82,7 +71,7 @@ ${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
       return from === ref ? [] : [{ path: 'image', from, to: ref }];
     },
     async apply(host, manifest) {
-      await host.run(restart, {
+      await host.run(restartEtcdWithApiServer(api), {
         stdin: manifest.replace(imageLine, (_, key: string) => `${key}${ref}`),
         what: `restart etcd on the way to ${minorVersion(stackedEtcdVersion(settings))}`,
         timeout: restartTimeout,

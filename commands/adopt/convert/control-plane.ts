@@ -5,7 +5,11 @@ import { isControlPlane, usesExternalEtcd } from '../../../cluster/core/topology
 import { waitForApiServer, waitForStackedEtcd } from '../../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { listStaticPods, staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
-import { recoverStaticPods } from '../../../kube/control-plane/static-pod-lifecycle.ts';
+import {
+  canStageManifest,
+  recoverStaticPods,
+  restartEtcdWithApiServer,
+} from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { encryptionFile, encryptionFlag, hasEncryptionFlags } from '../../../kube/encryption/config.ts';
 import { keyFile } from '../../../kube/encryption/state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
@@ -96,5 +100,13 @@ export async function convertStaticPods(conversion: Conversion): Promise<void> {
   const state = await context.read(
     controlPlaneStateProbe(listStaticPods(settings), buildConfig(conversion), api, settings),
   );
-  if (state !== undefined) await restartChangedPods(context, settings, state, { protectEtcd: true });
+  if (state === undefined) return;
+
+  // konverge cannot drain the backend of an external load balancer, so the API server stops while its etcd restarts.
+  const apiManifest = state.pods.get('kube-apiserver')?.current ?? '';
+  const stopsApiServer = settings.endpointMode === 'external' && canStageManifest(apiManifest);
+  await restartChangedPods(context, settings, state, {
+    protectEtcd: true,
+    restartEtcd: stopsApiServer ? restartEtcdWithApiServer(api) : undefined,
+  });
 }

@@ -1,5 +1,6 @@
 import { assert, expect, it } from 'vitest';
 import { adoptPlaybook } from '../../../commands/adopt/index.ts';
+import { staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
 import type { Step } from '../../../lib/index.ts';
 import { refused, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/internal.ts';
@@ -7,11 +8,10 @@ import { fakeHosts } from '../../../lib/testing/test-hosts.ts';
 import { site } from '../../../playbooks/site.ts';
 import { drainOutput } from '../../support/drain-outputs.ts';
 import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
-import { discoverStub, stubKubespray } from './stub-cluster.ts';
+import { discoverStub, stubCluster, stubKubespray } from './stub-cluster.ts';
 
 /** The order of the steps and their rollbacks, on fake hosts. The roles that the steps use are stubs that only record their names. */
-async function prepare({ vars = {}, failingRole = '' } = {}) {
-  const stub = stubKubespray();
+async function prepare({ vars = {}, failingRole = '', stub = stubKubespray() } = {}) {
   const { inventory } = await discoverStub(stub, vars);
   const outputs = {
     ...stub.outputs,
@@ -23,6 +23,7 @@ async function prepare({ vars = {}, failingRole = '' } = {}) {
     'dns-placement': '',
     'empty-cgroups': '',
     'etcd-state': '',
+    'static-pod-manifest': '',
   };
   const log: string[] = [];
   const reply = (_host: string, script: string) => {
@@ -82,6 +83,21 @@ it('moves the certificates, and stores their directory and the endpoint', async 
   expect(text()).toMatch(
     /mv -T.*ca-key\.pem.*konverge-encryption.*k8s-api\.internal:6444.*certificatesDir: \/etc\/kubernetes\/pki.*cluster-info.*role kube-proxy-config/s,
   );
+});
+
+it.each([
+  ['with its API server behind an external load balancer', '10.0.0.9:6443', '  ', 'etcd kube-apiserver'],
+  ['alone behind the haproxy that konverge drains', '', '  ', 'etcd'],
+  ['alone if the manifest of the API server has another indentation', '10.0.0.9:6443', '    ', 'etcd'],
+])('restarts stacked etcd %s', async (_, endpoint, indentation, pods) => {
+  const stub = stubCluster();
+  stub.stored.controlPlaneEndpoint = endpoint;
+  stub.cp.files[staticPodManifestPath('kube-apiserver')] += `metadata:\n${indentation}name: kube-apiserver\n`;
+  const { run, text } = await prepare({ stub });
+
+  await run('Adopt control-plane nodes', 'cp');
+
+  expect(/^replace_static_pods '' (.*)$/m.exec(text())?.[1]).toBe(pods);
 });
 
 it('never starts an API server without the keys that it has now', async () => {

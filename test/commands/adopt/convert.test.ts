@@ -8,6 +8,7 @@ import { fakeHosts } from '../../../lib/testing/test-hosts.ts';
 import { site } from '../../../playbooks/site.ts';
 import { drainOutput } from '../../support/drain-outputs.ts';
 import { answerBeforeChanges } from '../../support/kubernetes-hosts.ts';
+import { withOpenssl } from '../../support/node-roles.ts';
 import { discoverStub, stubCluster, stubKubespray } from './stub-cluster.ts';
 
 /** The order of the steps and their rollbacks, on fake hosts. The roles that the steps use are stubs that only record their names. */
@@ -30,8 +31,9 @@ async function prepare({ vars = {}, failingRole = '', stub = stubKubespray() } =
     log.push(script);
     return script.includes('# probe drain-state') ? drainOutput() : '';
   };
-  const hosts = fakeHosts({ hosts: inventory.hosts, answer: answerBeforeChanges(outputs), reply });
-  const plays = adoptPlaybook(site).build(createCluster(inventory));
+  const hosts = fakeHosts({ hosts: inventory.hosts, answer: withOpenssl(answerBeforeChanges(outputs)), reply });
+  const playbook = adoptPlaybook(site);
+  const plays = playbook.build(createCluster(inventory, playbook.optional));
   const use = async ({ role }: Step) => {
     log.push(`role ${role}`);
     if (role === failingRole) throw refused(`${role} failed`);

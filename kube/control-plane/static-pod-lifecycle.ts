@@ -114,7 +114,7 @@ old_pid=$(${printPid})
 code=$?
 
 is_old_process() { [ -n "$old_pid" ] && [ "$(${printPid})" = "$old_pid" ]; }
-is_election_off() { tr '\\0' ' ' <"/proc/$old_pid/cmdline" | grep -q ' --leader-elect=[0fF]'; }
+is_election_off() { tr '\0' ' ' <"/proc/$old_pid/cmdline" | grep -q ' --leader-elect=[0fF]'; }
 holds_lease() { k get --raw ${controllerManagerLease} 2>/dev/null | tr -d ' ' | grep -qF "\"holderIdentity\":\"$(uname -n)_"; }
 is_replaced() { ! is_old_process && { ${staticPodHealthCheck('kube-controller-manager', api)}; } >/dev/null; }
 if is_old_process && { is_election_off || holds_lease; } && kill -TERM "$old_pid"; then

@@ -12,10 +12,10 @@ import { stubCommands } from '../../support/stub-commands.ts';
 const api = { address: '127.0.0.1', port: 6443 };
 
 describe.each(shells)('%s', (shell) => {
-  /** A `cat` stands for the controller manager. The stubs of pgrep and curl report a new, healthy one after its exit. */
+  /** A shell stands for the controller manager. The stubs of pgrep and curl report a new, healthy one after its exit. */
   async function restart({ holder = hostname(), code = 0, exitsByItself = false, flag = '--leader-elect=true' }) {
     const folder = await tempDir();
-    const manager = spawn('cat', [], { argv0: `cat ${flag}` });
+    const manager = spawn('sh', ['-c', 'read -r _', flag]);
     const exited = once(manager, 'exit');
     onTestFinished(() => void manager.kill('SIGKILL'));
 

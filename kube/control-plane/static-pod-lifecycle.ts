@@ -129,14 +129,22 @@ export const restartStaticPod = (pod: StaticPod, api: ApiServer): Script =>
 
 /**
  * `restartStaticPod` for etcd, which also restarts the API server with its current manifest. That is faster (see
- * `replaceStaticPods`), and a load balancer sees a closed port instead of an API server that waits for etcd.
+ * replace-static-pods.sh), and a load balancer sees a closed port instead of an API server that waits for etcd. After a
+ * crash of the host, the current manifest can be an interim one.
  */
 export const restartEtcdWithApiServer = (api: ApiServer): Script => sh`${stageManifest('etcd')}
-cp ${staticPodManifestPath('kube-apiserver')} ${stagedManifestPath('kube-apiserver')} || exit 1
+sed '/^  generateName: interim-/d' ${staticPodManifestPath('kube-apiserver')} >${stagedManifestPath('kube-apiserver')} || exit 1
 ${restartStaticPods(['etcd', 'kube-apiserver'], api)}`;
 
-/** Whether a manifest can be staged as it is: `install_interim` adds a line to its metadata, with kubeadm's indentation. */
-export const canStageManifest = (manifest: string): boolean => /^metadata:\n {2}\w/m.test(manifest);
+/** Whether `restartEtcdWithApiServer` can use this manifest of the API server. It can use those that kubeadm writes. */
+export function isRestartableApiManifest(manifest: string): boolean {
+  // `install_interim` in replace-static-pods.sh adds `generateName` to the metadata, which must change the pod's UID.
+  const acceptsInterim =
+    /^metadata:\n {2}\w/m.test(manifest) && !/^ {2}(?:uid:|generateName: (?!interim-))/m.test(manifest);
+  // `printStaticPodPid` expects a long flag after the program.
+  const hasKnownCommand = /^ *- kube-apiserver\n *- --/m.test(manifest);
+  return acceptsInterim && hasKnownCommand;
+}
 
 /** Stages the manifest on stdin for `replaceStaticPods`. */
 export const stageManifest = (pod: StaticPod): Script => sh`umask 077

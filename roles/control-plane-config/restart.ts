@@ -22,7 +22,7 @@ import { identityChanges, isValidManifest, lacksProtection, podChanges, staticPo
 interface RestartOptions {
   /** Counts a missing protection of etcd as a change. */
   readonly protectEtcd?: boolean;
-  /** Replaces the script that restarts etcd with the manifest on stdin. */
+  /** The script that restarts etcd. It reads the new manifest from stdin. Default: `restartStaticPod`. */
   readonly restartEtcd?: Script | undefined;
 }
 

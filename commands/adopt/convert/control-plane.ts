@@ -6,7 +6,7 @@ import { waitForApiServer, waitForStackedEtcd } from '../../../kube/api/waits.ts
 import { controlPlaneTarget, hostApiServer } from '../../../kube/control-plane/nodes.ts';
 import { listStaticPods, staticPodManifestPath } from '../../../kube/control-plane/static-pod.ts';
 import {
-  canStageManifest,
+  isRestartableApiManifest,
   recoverStaticPods,
   restartEtcdWithApiServer,
 } from '../../../kube/control-plane/static-pod-lifecycle.ts';
@@ -102,9 +102,9 @@ export async function convertStaticPods(conversion: Conversion): Promise<void> {
   );
   if (state === undefined) return;
 
-  // konverge cannot drain the backend of an external load balancer, so the API server stops while its etcd restarts.
-  const apiManifest = state.pods.get('kube-apiserver')?.current ?? '';
-  const stopsApiServer = settings.endpointMode === 'external' && canStageManifest(apiManifest);
+  // konverge cannot drain the backend of an external load balancer. A stopped API server makes it choose another one.
+  const hasOtherBackends = settings.endpointMode === 'external' && context.inventory.filter(isControlPlane).length > 1;
+  const stopsApiServer = hasOtherBackends && isRestartableApiManifest(state.pods.get('kube-apiserver')?.current ?? '');
   await restartChangedPods(context, settings, state, {
     protectEtcd: true,
     restartEtcd: stopsApiServer ? restartEtcdWithApiServer(api) : undefined,

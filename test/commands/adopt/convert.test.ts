@@ -12,7 +12,7 @@ import { withOpenssl } from '../../support/node-roles.ts';
 import { discoverStub, stubCluster, stubKubespray } from './stub-cluster.ts';
 
 /** The order of the steps and their rollbacks, on fake hosts. The roles that the steps use are stubs that only record their names. */
-async function prepare({ vars = {}, failingRole = '', stub = stubKubespray() } = {}) {
+async function prepare({ vars = {}, failingRole = '', stub = stubKubespray(), hasSecondControlPlane = false } = {}) {
   const { inventory } = await discoverStub(stub, vars);
   const outputs = {
     ...stub.outputs,
@@ -31,7 +31,13 @@ async function prepare({ vars = {}, failingRole = '', stub = stubKubespray() } =
     log.push(script);
     return script.includes('# probe drain-state') ? drainOutput() : '';
   };
-  const hosts = fakeHosts({ hosts: inventory.hosts, answer: withOpenssl(answerBeforeChanges(outputs)), reply });
+  const cp = inventory.hosts.find(({ name }) => name === 'cp') ?? assert.fail();
+  const others = hasSecondControlPlane ? [{ ...cp, name: 'cp2', address: '10.0.0.3' }] : [];
+  const hosts = fakeHosts({
+    hosts: [...inventory.hosts, ...others],
+    answer: withOpenssl(answerBeforeChanges(outputs)),
+    reply,
+  });
   const playbook = adoptPlaybook(site);
   const plays = playbook.build(createCluster(inventory, playbook.optional));
   const use = async ({ role }: Step) => {
@@ -88,14 +94,25 @@ it('moves the certificates, and stores their directory and the endpoint', async 
 });
 
 it.each([
-  ['with its API server behind an external load balancer', '10.0.0.9:6443', '  ', 'etcd kube-apiserver'],
-  ['alone behind the haproxy that konverge drains', '', '  ', 'etcd'],
-  ['alone if the manifest of the API server has another indentation', '10.0.0.9:6443', '    ', 'etcd'],
-])('restarts stacked etcd %s', async (_, endpoint, indentation, pods) => {
+  ['with its API server behind an external load balancer', {}, 'etcd kube-apiserver'],
+  [
+    'with its API server after a crash left an interim manifest',
+    { metadata: '  generateName: interim-0' },
+    'etcd kube-apiserver',
+  ],
+  ['alone behind the haproxy that konverge drains', { endpoint: '' }, 'etcd'],
+  ['alone on the only control-plane node', { hasSecondControlPlane: false }, 'etcd'],
+  ['alone if the manifest of the API server has another indentation', { metadata: '    name: a' }, 'etcd'],
+  ['alone if that manifest has a UID', { metadata: '  uid: a' }, 'etcd'],
+  ['alone if that manifest begins with a short flag', { flag: '-v=4' }, 'etcd'],
+])('restarts stacked etcd %s', async (_, differences, pods) => {
+  const defaults = { endpoint: '10.0.0.9:6443', hasSecondControlPlane: true, metadata: '  name: a', flag: '--v=4' };
+  const { endpoint, hasSecondControlPlane, metadata, flag } = { ...defaults, ...differences };
   const stub = stubCluster();
   stub.stored.controlPlaneEndpoint = endpoint;
-  stub.cp.files[staticPodManifestPath('kube-apiserver')] += `metadata:\n${indentation}name: kube-apiserver\n`;
-  const { run, text } = await prepare({ stub });
+  stub.setPod('kube-apiserver', [flag]);
+  stub.cp.files[staticPodManifestPath('kube-apiserver')] += `metadata:\n${metadata}\n`;
+  const { run, text } = await prepare({ stub, hasSecondControlPlane });
 
   await run('Adopt control-plane nodes', 'cp');
 

@@ -2,8 +2,9 @@ import { readdir, readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { StaticPod } from '../../../kube/control-plane/static-pod.ts';
-import { replaceStaticPods } from '../../../kube/control-plane/static-pod-lifecycle.ts';
-import { sh } from '../../../lib/index.ts';
+import { replaceStaticPods, restartEtcdWithApiServer } from '../../../kube/control-plane/static-pod-lifecycle.ts';
+import { protectionFlag } from '../../../kube/etcd/protection.ts';
+import { type Script, sh } from '../../../lib/index.ts';
 import { collectScripts } from '../../support/collect-scripts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
@@ -20,6 +21,8 @@ interface Scenario {
   readonly files?: Readonly<Record<string, string>>;
   /** Replaces stubs. They can use `$root`, `$now` and `advance SECONDS`. */
   readonly stubs?: Readonly<Record<string, string>>;
+  /** Replaces the call of `replaceStaticPods`. */
+  readonly script?: Script;
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -49,14 +52,16 @@ describe.each(shells)('%s', (shell) => {
 advance() { echo "$((now + $1)).00 0" >$root/uptime; }`;
     const stubs = Object.entries({ ...defaultStubs, ...scenario.stubs });
     const path = await stubCommands(Object.fromEntries(stubs.map(([name, body]) => [name, `${prelude}\n${body}`])));
-    const script = replaceStaticPods(
-      pods.map((pod) => ({ pod, isIrreversible: pod === scenario.irreversible, healthCheck: sh`check ${pod}` })),
-    );
+    const script =
+      scenario.script ??
+      replaceStaticPods(
+        pods.map((pod) => ({ pod, isIrreversible: pod === scenario.irreversible, healthCheck: sh`check ${pod}` })),
+      );
     collectScripts([script]);
     const text = rebaseScript(root, script).text.replaceAll('/proc/uptime', `${root}/uptime`);
     // BusyBox prefers its own programs to those on PATH.
     const useStubs = stubs.map(([name]) => `${name}() { ${path}/${name} "$@"; }\n`).join('');
-    const { code, stderr } = await runOn(shell, sh`eval ${useStubs + text}`, { env: scenario.env ?? {} });
+    const { code, stderr } = await runOn(shell, sh`eval ${useStubs + text}`, { env: scenario.env ?? {}, path: [path] });
     const interim = (await readFile(`${root}/stopped`, 'utf8')).split('---\n').slice(1);
     const installed = await Promise.all(pods.map((pod) => readFile(`${dir}/manifests/${pod}.yaml`, 'utf8')));
     return {
@@ -83,6 +88,26 @@ advance() { echo "$((now + $1)).00 0" >$root/uptime; }`;
       manifests: [manifest('etcd', 'old'), manifest('kube-apiserver', 'new'), manifest('kube-scheduler', 'new')],
       files: ['manifests'],
     });
+  });
+
+  test('an interim manifest that a crash has left does not stay when the API server restarts with etcd', async () => {
+    const apiServer = manifest('kube-apiserver', 'old');
+    const etcd = `${manifest('etcd', 'new')}  command:\n  - ${protectionFlag}\n`;
+
+    const result = await replace({
+      pods: ['etcd', 'kube-apiserver'],
+      files: {
+        'etc/kubernetes/manifests/kube-apiserver.yaml': apiServer.replace('\n', '\n  generateName: interim-3\n'),
+      },
+      stubs: {
+        curl: ':',
+        kubectl: ':',
+        pgrep: `case $3 in *controller-manager*) exit 1 ;; esac\n${defaultStubs.pgrep}`,
+      },
+      script: sh`printf %s ${etcd} | { ${restartEtcdWithApiServer({ address: '127.0.0.1', port: 6443 })}; }`,
+    });
+
+    expect(result).toMatchObject({ code: 0, stderr: '', manifests: [etcd, apiServer] });
   });
 
   test('no pod stops if a staged manifest is empty', async () => {

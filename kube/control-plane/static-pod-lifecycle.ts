@@ -130,7 +130,7 @@ export const restartStaticPod = (pod: StaticPod, api: ApiServer): Script =>
 /**
  * `restartStaticPod` for etcd, which also restarts the API server with its current manifest. That is faster (see
  * replace-static-pods.sh), and a load balancer sees a closed port instead of an API server that waits for etcd. After a
- * crash of the host, the current manifest can be an interim one.
+ * crash of the host, the current manifest can be an interim one, so its `generateName` is removed.
  */
 export const restartEtcdWithApiServer = (api: ApiServer): Script => sh`${stageManifest('etcd')}
 sed '/^  generateName: interim-/d' ${staticPodManifestPath('kube-apiserver')} >${stagedManifestPath('kube-apiserver')} || exit 1

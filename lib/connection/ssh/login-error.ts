@@ -92,7 +92,10 @@ export function isDroppedBeforeHandshake(error: unknown): boolean {
 }
 
 const socketErrors: Readonly<Record<string, readonly [message: string, fix: string]>> = {
-  ECONNREFUSED: ['ENDPOINT refused the connection', 'check that sshd is running and that ssh.port is correct'],
+  ECONNREFUSED: [
+    'ENDPOINT refused the connection',
+    'check that sshd is running and that ssh.port is correct; a firewall may also reject the login, for example by a rate limit',
+  ],
   EHOSTUNREACH: ['no route to ENDPOINT', 'check the route and that the host is up'],
   ENETUNREACH: ['no route to ENDPOINT', "check the controller's network"],
   ENOTFOUND: ['cannot resolve ENDPOINT: unknown host name', 'correct the address in the inventory or in DNS'],

@@ -65,13 +65,19 @@ export function firewallRule(port: string, options: FirewallRuleOptions = {}): R
     throw badInput(`${title}: unknown action '${action}'`, { fix });
   }
 
-  const isLimited = options.limit === true;
-  if (isLimited && action !== 'allow')
-    throw badInput(`${title}: limit needs the action 'allow'`, { fix: 'remove limit or action' });
+  const isLimited = options.limit === true && action === 'allow';
   if (isLimited && firewall === 'firewalld') throw badInput(`${title}: ${noLimit.message}`, { fix: noLimit.fix });
 
   const effect = { action, ...(isLimited && { isLimited }) };
-  return ruleResource('firewallRule', { ...toRule(title, port, options), ...effect }, firewall);
+  const rule = { ...toRule(title, port, options), ...effect };
+  return ruleResource('firewallRule', rule, firewall, ignoredLimitNotes(rule, options.limit));
+}
+
+/** This is no error, because a wrapper that is older than the option may pass on a `limit` of its own. */
+function ignoredLimitNotes(rule: Rule, limit: unknown): readonly Note[] {
+  if (rule.isLimited === true || !limit) return [];
+  const text = `${formatId(rule)}: this rule has no rate limit; set \`limit\` to true with the action 'allow', or remove it`;
+  return withId('firewall-limit-ignored', [text]);
 }
 
 /** The limit of a rich rule counts all clients together, so one of them could lock out the others. */
@@ -127,7 +133,12 @@ interface WithRule {
 /** Returns undefined unless the resource is a `firewallRule` or a `firewallRuleAbsent`. */
 export const ruleOf = (resource: AnyResource & WithRule): Rule | undefined => resource[ruleKey];
 
-function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> & WithRule {
+function ruleResource(
+  kind: string,
+  rule: Rule,
+  firewall: Firewall,
+  optionNotes: readonly Note[] = [],
+): Resource<FirewallState> & WithRule {
   const id = formatId(rule);
   const action = actionOf(rule);
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
@@ -136,7 +147,10 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: firewallProbe((state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall))),
+    probe: firewallProbe((state) => [
+      ...optionNotes,
+      ...listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall)),
+    ]),
     diff(state): readonly Change[] {
       const plan = planFor(state, rule, firewall);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];

@@ -140,7 +140,7 @@ describeTransports('logging in', () => {
     await expect(attempt(sshd.target({ port }))).rejects.toMatchObject({
       code: 'Unreachable',
       message: `n1: 127.0.0.1 port ${port} refused the connection`,
-      details: { fix: expect.stringContaining('ssh.port') },
+      details: { fix: expect.stringMatching(/ssh\.port.*rate limit/) },
     });
   });
 

@@ -7,6 +7,7 @@ import {
   type Script,
   type Writer,
 } from '../../../../lib/index.ts';
+import { notesOf } from '../../../../lib/resources/note-ids.ts';
 import { subjectsOf } from '../../../../lib/resources/subjects/declared.ts';
 import { presenceProbe } from '../../../../lib/resources/subjects/removal.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
@@ -227,8 +228,26 @@ test.each<[string, FirewallRuleOptions, Record<string, string>]>([
   ).toEqual([{ state, ...(state === 'present' && { caution: 'it applies to the SSH connection of this run' }) }]);
 });
 
-test('a rate limit belongs only to a rule that allows', () => {
-  expect(() => firewallRule('22/tcp', { action: 'deny', limit: true })).toThrow("limit needs the action 'allow'");
+test.each([
+  [{ limit: true }, 'limit', false],
+  [{}, 'allow', false],
+  [{ limit: false }, 'allow', false],
+  [{ limit: '6/min' }, 'allow', true],
+  [{ limit: 6 }, 'allow', true],
+  [{ action: 'deny', limit: true }, 'deny', true],
+  [{ action: 'reject', limit: true }, 'reject', true],
+  [{ action: 'deny', limit: false }, 'deny', false],
+])('%j adds a rule to %s, and its limit gets a note: %s', (options, action, isIgnored) => {
+  const resource = firewallRule('80/tcp', options);
+  expect(resource.manages).toEqual({ 'firewall 80/tcp': action });
+
+  for (const rules of [ufw(anyone), ufw(anyone, `${action} tcp 80 0.0.0.0/0 any 0.0.0.0/0 in`)]) {
+    const ids = notesOf(resource.probe, stateOf(resource, rules)).map(({ id }) => id);
+    expect(ids.includes('firewall-limit-ignored')).toBe(isIgnored);
+  }
+});
+
+test("the action 'limit' is refused with the option's name", () => {
   expect(() => firewallRule('22/tcp', { action: 'limit' })).toThrow(
     expect.objectContaining({ details: expect.objectContaining({ fix: expect.stringContaining('limit: true') }) }),
   );

@@ -70,15 +70,20 @@ export function firewallRule(port: string, options: FirewallRuleOptions = {}): R
 
   const effect = { action, ...(isLimited && { isLimited }) };
   const rule = { ...toRule(title, port, options), ...effect };
-  return ruleResource('firewallRule', rule, firewall, ignoredLimitNotes(rule, options.limit));
+  return ruleResource('firewallRule', rule, firewall, describeIgnoredLimit(rule, options.limit));
 }
 
 /** This is no error, because a wrapper that is older than the option may pass on a `limit` of its own. */
-function ignoredLimitNotes(rule: Rule, limit: unknown): readonly Note[] {
-  if (rule.isLimited === true || !limit) return [];
-  const text = `${formatId(rule)}: this rule has no rate limit; set \`limit\` to true with the action 'allow', or remove it`;
-  return withId('firewall-limit-ignored', [text]);
+function describeIgnoredLimit(rule: Rule, limit: unknown): string | undefined {
+  if (rule.isLimited === true || !limit) return undefined;
+  const fix =
+    rule.action === 'allow'
+      ? 'remove it, or with ufw set it to true'
+      : 'remove it, because the rule blocks all of this traffic';
+  return `${formatId(rule)}: \`limit\` has no effect; ${fix}`;
 }
+
+const ignoredLimitId = 'firewall-limit-ignored';
 
 /** The limit of a rich rule counts all clients together, so one of them could lock out the others. */
 const noLimit = {
@@ -137,7 +142,7 @@ function ruleResource(
   kind: string,
   rule: Rule,
   firewall: Firewall,
-  optionNotes: readonly Note[] = [],
+  ignoredLimit?: string,
 ): Resource<FirewallState> & WithRule {
   const id = formatId(rule);
   const action = actionOf(rule);
@@ -148,7 +153,7 @@ function ruleResource(
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
     probe: firewallProbe((state) => [
-      ...optionNotes,
+      ...withId(ignoredLimitId, ignoredLimit === undefined ? [] : [ignoredLimit]),
       ...listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall)),
     ]),
     diff(state): readonly Change[] {
@@ -158,7 +163,10 @@ function ruleResource(
       const condition = plan.endsLogin ? { dependsOn: 'an earlier rule that admits this SSH login' } : {};
       return plan.steps.map(({ what }) => ({ path: what, ...condition }));
     },
-    explain(host, changes) {
+    explain(host, changes, run) {
+      // The probe's notes follow the change, which `--check` does not make.
+      if (run?.check === true && ignoredLimit !== undefined) host.note?.(ignoredLimit, ignoredLimitId);
+
       const fix = 'to keep it, set limit: true with ufw, and remove this rule with firewalld';
       if (changes.some(({ path }) => path.includes(withoutLimit)))
         host.note?.(`${id}: this rule ends the rate limit that the host has for it; ${fix}`, 'firewall-limit-removed');

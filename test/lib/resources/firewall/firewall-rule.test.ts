@@ -237,7 +237,7 @@ test.each([
   [{ action: 'deny', limit: true }, 'deny', true],
   [{ action: 'reject', limit: true }, 'reject', true],
   [{ action: 'deny', limit: false }, 'deny', false],
-])('%j adds a rule to %s, and its limit gets a note: %s', (options, action, isIgnored) => {
+])('%j adds a rule to %s, and its limit gets a note: %s', async (options, action, isIgnored) => {
   const resource = firewallRule('80/tcp', options);
   expect(resource.manages).toEqual({ 'firewall 80/tcp': action });
 
@@ -245,6 +245,21 @@ test.each([
     const ids = notesOf(resource.probe, stateOf(resource, rules)).map(({ id }) => id);
     expect(ids.includes('firewall-limit-ignored')).toBe(isIgnored);
   }
+
+  // A run gets the note from the probe after the change, so only --check needs it from `explain`.
+  for (const check of [true, false]) {
+    const ids: string[] = [];
+    const host = { ...writerTo([]), note: (_: string, id: string) => ids.push(id) };
+    await resource.explain?.(host, [{ path: `add rule ${action}` }], { check, earlier: [] });
+    expect(ids).toEqual(check && isIgnored ? ['firewall-limit-ignored'] : []);
+  }
+});
+
+test('the note for a limit on a rule that blocks does not advise to allow the traffic', () => {
+  const resource = firewallRule('80/tcp', { action: 'deny', limit: true });
+  expect(resource.probe.notes?.(stateOf(resource, ufw(anyone)))).toEqual([
+    '80/tcp: `limit` has no effect; remove it, because the rule blocks all of this traffic',
+  ]);
 });
 
 test("the action 'limit' is refused with the option's name", () => {

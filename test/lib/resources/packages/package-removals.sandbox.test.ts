@@ -198,7 +198,7 @@ dpkg --unpack ${repos.apt}/nfs_1.0-1_all.deb`);
     const box = await host('apt', 'nfs');
     const publish = (codename: string) =>
       sh`cd /opt/repo; sed -i /^Codename/d Release; sed -i ${`1i Codename: ${codename}`} Release`;
-    await box.inside(sh`cp -R ${repos.apt} /opt/repo; chmod -R a+rX /opt; ${publish('one')}
+    await box.inside(sh`cp -R ${repos.apt} /opt/repo; chmod -R a+rX /opt/repo; ${publish('one')}
 echo 'deb [trusted=yes] copy:/opt/repo ./' >/etc/apt/sources.list; apt-get update; ${publish('two')}`);
     const error = { details: { fix: expect.stringContaining('--allow-releaseinfo-change') } };
     for (const options of [{ version: '9.0' }, { latest: true }])

@@ -1,7 +1,7 @@
 // Runs from dist/ and loads either the bundle or the sources. See docs/internals.md.
 import type { Script as VmScript } from 'node:vm';
 
-// getBuiltinModule avoids `import`, which costs a round trip to tsx's loader thread for each module.
+// getBuiltinModule avoids `import`, which runs tsx's hooks for each module.
 const { createHash } = process.getBuiltinModule('node:crypto');
 const fs = process.getBuiltinModule('node:fs');
 const { createRequire } = process.getBuiltinModule('node:module');
@@ -41,7 +41,7 @@ export function isUpToDate(): boolean {
     .every(isOlder);
 }
 
-/** For the source file of each entry point, and for `libraries`, a function that evaluates it and returns its exports. */
+/** For the source file of each entry point, a function that evaluates it and returns its exports. */
 type Bundle = Readonly<Record<string, () => object>>;
 
 /**
@@ -138,13 +138,6 @@ function ignoreErrors<T>(action: () => T): T | undefined {
 // Decided once, so that a process never mixes the bundle with the sources.
 const useBundle = isUpToDate();
 let bundle: Bundle | undefined;
-
-/** Compiles the bundle and evaluates its libraries. None of konverge runs, because the playbook may import another copy. */
-export function preload(): void {
-  if (!useBundle) return;
-  bundle ??= loadBundle();
-  bundle['libraries']?.();
-}
 
 /** Returns the exports of an entry point such as `roles/NAME/index.ts`, from the bundle unless the sources are newer. */
 export async function load(file: string): Promise<object> {

@@ -1,9 +1,7 @@
 #!/usr/bin/env node
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { register } from 'node:module';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { preload } from './loader.ts';
 
 // `npx konverge NAME …` runs the project's playbooks/NAME.ts, or else the built-in playbook of that name. This file runs from
 // dist/ and registers konverge's own tsx, because inventories are TypeScript.
@@ -60,8 +58,6 @@ async function formatUsage(): Promise<string> {
   const described = new Map([...builtIn].filter(([name]) => !isPlain || generalPlaybooks.has(name)));
   const width = Math.max(...[...described.keys()].map((name) => name.length));
   const lines: string[] = [];
-  // One at a time. If several imports wait for the same module with a top-level await, Node 20 can fail to evaluate some of
-  // them, and exits with code 13.
   for (const [name, file] of described) lines.push(`  ${name.padEnd(width)}  ${await loadSummary(file)}`);
 
   const others = [...builtIn.keys()].filter((name) => !described.has(name) && !projectPlaybooks.has(name));
@@ -95,20 +91,6 @@ async function describeUnknownPlaybook(name: string): Promise<string> {
   const rest =
     suggestion === undefined ? `\n${await formatUsage()}` : `fix: did you mean npx konverge ${suggestion}?\n`;
   return `unknown playbook '${name}'\n${rest}`;
-}
-
-/** Node 20 runs the hooks in a thread of their own. There, tsx's API would load all of tsx in this thread too. */
-async function registerTsx(): Promise<void> {
-  if (process.versions.node.startsWith('20.')) {
-    const hooks = import.meta.resolve('tsx/esm');
-    // `register` blocks until its module is evaluated. This one only starts to import tsx, so both threads load at once.
-    register(`data:text/javascript,${encodeURIComponent(`import(${JSON.stringify(hooks)})`)}`);
-    preload();
-    process.setSourceMapsEnabled(true);
-    register(hooks, { data: {} });
-  } else {
-    (await import('tsx/esm/api')).register();
-  }
 }
 
 /** Whether Node takes a file in `folder` for CommonJS, because the nearest package.json does not say otherwise. */
@@ -156,7 +138,7 @@ if (file !== undefined) {
   // A playbook that starts another one (`status --drift`) passes these on.
   process.execArgv.push('--import', import.meta.resolve('tsx'));
 }
-await registerTsx();
+(await import('tsx/esm/api')).register();
 if (file !== undefined) {
   await import(pathToFileURL(file).href).catch((error: unknown) => reportLoadError(error, file));
 } else if (name === '--version' || name === '-V') {

@@ -123,7 +123,7 @@ function scanSubstitution(scanner: Scanner): void {
 }
 
 function scanArithmetic(scanner: Scanner): void {
-  for (let depth = 2; depth > 0 && !isAtEnd(scanner); ) {
+  for (let depth = 2; depth > 0 && !isAtEnd(scanner);) {
     const char = scanExpansion(scanner, true) ? undefined : take(scanner, /[^]/y);
     if (char === '(') depth += 1;
     if (char === ')') depth -= 1;

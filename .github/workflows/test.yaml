@@ -14,18 +14,14 @@ permissions:
 
 jobs:
   quick:
-    name: Static checks and unit tests on Node ${{ matrix.node }}
+    name: Static checks and unit tests
     runs-on: ubuntu-latest
     timeout-minutes: 20
-    strategy:
-      fail-fast: false
-      matrix:
-        node: ["20", "lts/*"]
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with:
-          node-version: ${{ matrix.node }}
+          node-version: "26"
           cache: npm
       - run: npm ci
       - run: npm test
@@ -45,12 +41,8 @@ jobs:
             command: npm test
           - name: Release scenarios
             command: npm run test:release
-          - name: Package tests on the LTS of Node
-            command: npx vitest run test/package test/entries
-            base: node:lts-bookworm
     env:
       KONVERGE_ALL_TESTS: "1"
-      KONVERGE_IMAGE_BASE: ${{ matrix.base }}
     steps:
       # The compatibility tests build earlier releases from the history.
       - uses: actions/checkout@v4
@@ -58,7 +50,7 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-node@v4
         with:
-          node-version: "20"
+          node-version: "26"
           cache: npm
       - run: sudo modprobe -a overlay br_netfilter
       - run: npm ci

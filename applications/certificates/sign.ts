@@ -34,7 +34,7 @@ export async function createAuthority(name: string): Promise<CertificateAuthorit
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
   ]);
-  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()) };
+  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
 }
 
 /** Returns the certificate for a host's public key, in PEM format. */
@@ -63,7 +63,7 @@ async function sign(
   days: number,
   extensions: readonly x509.Extension[],
 ): Promise<string> {
-  const publicKey = new x509.PublicKey(holder.publicKey.export({ type: 'spki', format: 'pem' }).toString());
+  const publicKey = new x509.PublicKey(holder.publicKey.export({ type: 'spki', format: 'pem' }));
   const jwk = key.export({ format: 'jwk' });
   const algorithm = { name: jwk.kty === 'EC' ? 'ECDSA' : 'RSASSA-PKCS1-v1_5', namedCurve: jwk.crv, hash: 'SHA-256' };
   const start = Date.now() - backdateMs;

@@ -80,7 +80,7 @@ function readPlaybook(repository: string, path: string): Candidate | undefined {
   const { contents } = parseDocument(text, { uniqueKeys: false });
   const items = isSeq(contents) ? contents.items.filter((item) => isMap(item)) : [];
   const imports = items
-    .flatMap((item) => importKeys.map((key) => item.get(key)))
+    .flatMap((item) => importKeys.map((key): unknown => item.get(key)))
     .filter((to) => typeof to === 'string');
   if (imports.length === 0 && !items.some((item) => item.has('hosts'))) return undefined;
   return { path, imports: imports.map((to) => join(dirname(path), to)) };

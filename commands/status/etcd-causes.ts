@@ -13,13 +13,7 @@ import { type Cause, isClusterSymptom, isOutage, onHost } from './symptoms.ts';
 
 /** `down`: a fault of its host keeps it from running, and its data may be intact. `damaged`: it cannot start, but has a database. */
 type MemberState =
-  | 'working'
-  | 'without a leader'
-  | 'down'
-  | 'damaged'
-  | 'without usable data'
-  | 'unreachable'
-  | 'not selected';
+  'working' | 'without a leader' | 'down' | 'damaged' | 'without usable data' | 'unreachable' | 'not selected';
 
 function getMemberState(snapshot: ClusterSnapshot, name: string): MemberState {
   const status = getHostStatus(snapshot, name);

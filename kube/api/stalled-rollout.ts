@@ -89,7 +89,7 @@ export async function finishRollouts(cluster: ClusterAccess, rollouts: Rollouts)
     const unfinished = plans.filter(({ pending }) => pending !== undefined);
     return { next, unfinished, outdated: plans.reduce((sum, plan) => sum + plan.outdated, 0) };
   }
-  for (let fewest = Number.POSITIVE_INFINITY; ; ) {
+  for (let fewest = Number.POSITIVE_INFINITY; ;) {
     const limit = fewest;
     const { next, unfinished, outdated } = await pollUntil(observe, {
       host: cluster.host.host,

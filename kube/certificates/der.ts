@@ -33,7 +33,7 @@ function readLength(bytes: Buffer, offset: number): readonly [length: number, st
 /** Splits bytes into consecutive values. @throws if they are not DER */
 export function readElements(bytes: Buffer): readonly Element[] {
   const elements: Element[] = [];
-  for (let offset = 0; offset < bytes.length; ) {
+  for (let offset = 0; offset < bytes.length;) {
     const tag = bytes.readUInt8(offset);
     const [length, start] = readLength(bytes, offset);
     offset = start + length;

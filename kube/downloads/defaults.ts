@@ -40,6 +40,7 @@ export const fromCatalogue =
     } catch (error) {
       if (!(error instanceof KonvergeError)) throw error;
       context.addIssue({ code: 'custom', message: error.message, params: { fix: error.details.fix } });
+      // oxlint-disable-next-line typescript/no-unsafe-never -- zod's result for a transform that has added an issue
       return z.NEVER;
     }
   };

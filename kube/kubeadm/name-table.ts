@@ -2,16 +2,7 @@ import { parseVersion } from '../../lib/internal.ts';
 
 /** The type of a flag or field. `pairs` is `key=value,…` in a flag, and a map of strings in a configuration file. */
 export type ValueType =
-  | 'boolean'
-  | 'integer'
-  | 'number'
-  | 'duration'
-  | 'address'
-  | 'pairs'
-  | 'text'
-  | 'list'
-  | 'section'
-  | 'other';
+  'boolean' | 'integer' | 'number' | 'duration' | 'address' | 'pairs' | 'text' | 'list' | 'section' | 'other';
 
 /** A flag, field, feature gate or admission plugin, with the minor versions that have it. */
 export interface KnownName<T extends string> {

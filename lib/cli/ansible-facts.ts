@@ -102,7 +102,7 @@ export async function validateWithFacts<G extends string, V, S extends Selected>
   session: FactsSession,
 ): Promise<{ readonly inventory: LoadedInventory<G, V>; readonly selected: S }> {
   const readHosts = new Set<string>();
-  for (let validation = first; ; ) {
+  for (let validation = first; ;) {
     const { inventory, selected } = validation;
     const hosts = listPendingHosts(validation);
     if (inventory.facts === undefined || hosts.length === 0) {

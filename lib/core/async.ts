@@ -68,12 +68,3 @@ export function readCooperatively(stream: Duplex): void {
 
 /** The longest delay that setTimeout accepts, about 24 days. A longer one would fire at once. */
 export const maxTimeoutMs = 2 ** 31 - 1;
-
-/** `Promise.withResolvers`, which Node 20 lacks. */
-export function createSignal(): { readonly promise: Promise<void>; readonly resolve: () => void } {
-  let settle: (() => void) | undefined;
-  const promise = new Promise<void>((resolve) => {
-    settle = resolve;
-  });
-  return { promise, resolve: () => settle?.() };
-}

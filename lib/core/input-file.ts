@@ -31,7 +31,7 @@ export function readInputFile(path: string, maxMebibytes: number = maxInputMebib
 
 function readLimited(descriptor: number, maxMebibytes: number): Buffer | TextProblem {
   const chunks: Buffer[] = [];
-  for (let size = 0; size <= maxMebibytes * 2 ** 20; ) {
+  for (let size = 0; size <= maxMebibytes * 2 ** 20;) {
     const chunk = Buffer.allocUnsafe(chunkSize);
     const length = readSync(descriptor, chunk);
     if (length === 0) return Buffer.concat(chunks);

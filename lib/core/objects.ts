@@ -66,7 +66,7 @@ export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>)
   return value;
 }
 
-/** Groups items by key, in order of first appearance. Like `Map.groupBy`, which Node 20 lacks. */
+/** Groups items by key, in order of first appearance. Unlike that of `Map.groupBy`, its type says that no group is empty. */
 export function groupBy<T, K>(items: Iterable<T>, toKey: (item: T) => K): ReadonlyMap<K, readonly [T, ...T[]]> {
   const groups = new Map<K, [T, ...T[]]>();
   for (const item of items) {

@@ -23,7 +23,9 @@ export function holdNotes(run: RunState, abandoned: AbortSignal): HeldNotes {
         if (!isWithdrawn) run.emit(event);
       });
     },
-    release: async () => void (await Promise.all([...held.values()].map((give) => give()))),
+    release: async () => {
+      await Promise.all([...held.values()].map((give) => give()));
+    },
   };
 }
 

@@ -21,6 +21,7 @@ export function secretString(limits: SecretLimits = {}): ZodType<Secret<string>,
       const problem = checkSecret(text, limits);
       if (typeof text === 'string' && problem === undefined) return isSecret<string>(input) ? input : secret(text);
       context.addIssue({ code: 'custom', message: problem?.message ?? '', params: { fix: problem?.fix ?? '' } });
+      // oxlint-disable-next-line typescript/no-unsafe-never -- zod's result for a transform that has added an issue
       return z.NEVER;
     })
     .meta({ type: 'string' });

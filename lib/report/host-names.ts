@@ -4,7 +4,7 @@ const minRangeLength = 4;
 /** Collapses consecutively numbered names into ranges and keeps their order: `mn01`, `wn001–wn497`. */
 export function collapseHostRanges(names: readonly string[]): readonly string[] {
   const collapsed: string[] = [];
-  for (let i = 0; i < names.length; ) {
+  for (let i = 0; i < names.length;) {
     let end = i + 1;
     while (end < names.length && isSuccessor(names[end - 1] ?? '', names[end] ?? '')) end += 1;
     const sequence = names.slice(i, end);

@@ -4,8 +4,7 @@ import type { AnyResource, Probe } from './contract.ts';
 
 /** A source that cannot be asked is `unknown`. `reason` contains no credentials. */
 export type Availability =
-  | { readonly status: 'available' }
-  | { readonly status: 'missing' | 'unknown'; readonly reason: string };
+  { readonly status: 'available' } | { readonly status: 'missing' | 'unknown'; readonly reason: string };
 
 export type ReadProbe = <State>(probe: Probe<State>) => Promise<State>;
 

@@ -63,7 +63,9 @@ const standInKinds: ReadonlySet<string> = new Set([
 /** Repositories and private keys are not described, and `fetch` would write to the controller. */
 const standIn = (resource: AnyResource): AnyResource => ({
   ...resource,
-  apply: async (host) => void (await host.run(sh`: ${resource.kind} ${resource.id}`)),
+  apply: async (host) => {
+    await host.run(sh`: ${resource.kind} ${resource.id}`);
+  },
 });
 
 /** No script is executed, so a wait cannot find out by itself that its condition never holds. */

@@ -10,7 +10,9 @@ export const bundleVerifyVars = z.strictObject({
 export const bundleVerify = defineRole({
   name: 'bundle-verify',
   vars: bundleVerifyVars,
-  run: async ({ ensure }, { folder }) => void (await ensure(intactBundle(folder))),
+  run: async ({ ensure }, { folder }) => {
+    await ensure(intactBundle(folder));
+  },
 });
 
 interface BundleState {

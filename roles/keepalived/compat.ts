@@ -7,8 +7,7 @@ import { keepalivedInput, memberList } from './vars.ts';
 export const keepalivedVars = keepalivedInput.extend({ members: memberList });
 
 type Placement =
-  | { readonly device: string; readonly prefix: string }
-  | { readonly wrong: string; readonly mend: string };
+  { readonly device: string; readonly prefix: string } | { readonly wrong: string; readonly mend: string };
 
 /** @deprecated Internal. */
 export function placeOf(facts: Pick<Facts, 'interfaces'>, options: VipOptions): Placement {

@@ -1,13 +1,6 @@
 import { join } from 'node:path';
-import { isParameterDeclaration, SyntaxKind } from 'typescript/unstable/ast';
-import {
-  API,
-  type Checker,
-  SignatureKind,
-  SymbolFlags,
-  type Type,
-  type Symbol as TypeSymbol,
-} from 'typescript/unstable/sync';
+import { isParameterDeclaration, SyntaxKind } from 'typescript/ast';
+import { API, type Checker, SignatureKind, SymbolFlags, type Type, type Symbol as TypeSymbol } from 'typescript/sync';
 import { entryPoints, root } from './entry-points.ts';
 import type { Item } from './items.ts';
 
@@ -21,7 +14,7 @@ export function exportItems(): readonly Item[] {
   const api = new API({ cwd: root });
   try {
     const config = join(root, 'tsconfig.json');
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new Error(`TypeScript cannot open ${config}`);
     const { program, checker } = project;
     return entryPoints().flatMap(({ specifier, file }) => {

@@ -11,6 +11,7 @@ import { type BundledPackage, listPackages } from './packages.ts';
 
 const root = resolve(import.meta.dirname, '../..');
 const dist = join(root, 'dist');
+const target = 'node26';
 const roles = readdirSync(join(root, 'roles'), { withFileTypes: true }).filter((entry) => entry.isDirectory());
 const playbooks = readdirSync(join(root, 'playbooks')).filter((name) => name.endsWith('.ts'));
 /** The source file of each entry point, by its name. */
@@ -72,6 +73,7 @@ const external = [
   'reflect-metadata',
   'shell-escape',
   'tsx',
+  'typescript',
 ];
 
 /**
@@ -81,8 +83,7 @@ const external = [
 async function bundle(): Promise<void> {
   const entries = [...entryFiles.values()].map((file) => `'${file}': () => (setup(), require('./${file}'))`);
   const contents = `const setup = () => require('./lib/core/setup.ts');
-const libraries = () => [require('yaml'), require('node-ssh')];
-module.exports = { libraries, ${entries.join(', ')} };`;
+module.exports = { ${entries.join(', ')} };`;
   const { metafile, outputFiles } = await build({
     stdin: { contents, resolveDir: root, loader: 'ts' },
     absWorkingDir: root,
@@ -90,7 +91,7 @@ module.exports = { libraries, ${entries.join(', ')} };`;
     bundle: true,
     format: 'cjs',
     platform: 'node',
-    target: 'node20',
+    target,
     external,
     // The package's main file hides its `require` calls from bundlers.
     alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
@@ -152,7 +153,7 @@ async function buildDeprecatedEntries(): Promise<void> {
     packages: 'external',
     format: 'esm',
     platform: 'node',
-    target: 'node20',
+    target,
   });
 }
 
@@ -180,11 +181,11 @@ function compilePrograms(): void {
   chmodSync(join(dist, 'program.js'), 0o755);
 }
 
-function compile(source: string, target: string): void {
-  const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target: 'node20' });
+function compile(source: string, output: string): void {
+  const { code } = transformSync(readFileSync(join(root, source), 'utf8'), { loader: 'ts', target });
   // Point imports within a folder at the compiled files.
   const text = code.replaceAll(/(?<=\bfrom "\.\/[\w-]+)\.ts(?=")/g, '.js');
-  const file = join(dist, target);
+  const file = join(dist, output);
   // A process that starts during the write would read an empty file.
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }

@@ -49,7 +49,9 @@ test('deeds lists the same changes as appliedChanges, per run and for all runs',
   const role = defineRole({
     name: 'stub',
     vars: z.strictObject({}),
-    run: async ({ ensure }) => void (await ensure(resource)),
+    run: async ({ ensure }) => {
+      await ensure(resource);
+    },
   });
   const hosts = fakeHosts({ hosts: [a], answer: () => '' });
   const result = await hosts.run(role({}), 'a');

@@ -63,7 +63,9 @@ test('the tutorial deploys, rolls back, passes its test and applies a plan', asy
   mkdirSync(join(host.memory, 'haproxy'));
   await host.put('/usr/local/sbin/systemctl', `#!/bin/sh\nexport MEMORY=${host.memory}\n${startUnit}\n`, 0o755);
   await host.stub('npx', npxStub);
-  onTestFinished(async () => void (await run('kill $(cat "$MEMORY/pid" "$MEMORY/haproxy/pid")')));
+  onTestFinished(async () => {
+    await run('kill $(cat "$MEMORY/pid" "$MEMORY/haproxy/pid")');
+  });
   const answer = async () => (await fetch(`http://127.0.0.1:${publicPort}/`)).text();
   const succeeds = async (block: string) => {
     const { code, output } = await run(block);

@@ -46,8 +46,8 @@ ${code}
 const compilerOptions = {
   strict: true,
   module: 'nodenext',
-  target: 'es2023',
-  lib: ['es2023', 'esnext.disposable'],
+  target: 'es2025',
+  lib: ['es2025', 'esnext.disposable'],
   types: ['node'],
   allowImportingTsExtensions: true,
   noEmit: true,

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { API, type Checker, SignatureKind, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/unstable/sync';
+import { API, type Checker, SignatureKind, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/sync';
 import { root } from '../architecture/imports.ts';
 
 /** The source of each entry point that examples may import from. */
@@ -29,7 +29,7 @@ export function listExportedValues(): readonly ExportedValue[] {
   const api = new API({ cwd: root });
   try {
     const config = join(root, 'tsconfig.json');
-    const project = api.updateSnapshot({ openProjects: [config] }).getProject(config);
+    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
     if (project === undefined) throw new Error(`TypeScript cannot open ${config}`);
     const { program, checker } = project;
     return Object.entries(entryPoints).flatMap(([entryPoint, file]) => {

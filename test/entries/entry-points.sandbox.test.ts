@@ -93,11 +93,6 @@ it('loading a second copy fails, because it could not redact the secrets of the 
   expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+/);
 });
 
-it('preloading evaluates no module of konverge, so a playbook can import another copy', () => {
-  const script = "(await import('./dist/loader.js')).preload(); await import('./lib/core/setup.ts')";
-  expect(listEvaluatedFiles(script)).toEqual(['']);
-});
-
 it('the bundle ships with the licences of its packages', () => {
   expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod \d+\.\d+\.\d+\n\nMIT License/m);
 });

@@ -42,7 +42,9 @@ SELECT * FROM information_schema.SCHEMATA ORDER BY SCHEMA_NAME`);
 
 test.each(['MariaDB', 'MySQL 8.4'] as const)('%s ends in the same state', async (flavor) => {
   const [theirs, ours] = await Promise.all([startMysql(flavor), startMysql(flavor)]);
-  onTestFinished(async () => void (await Promise.all([theirs.stop(), ours.stop()])));
+  onTestFinished(async () => {
+    await Promise.all([theirs.stop(), ours.stop()]);
+  });
   const { converge, run } = hostWith(ours.environment);
 
   // By default, Ansible asks for mysql_native_password, which MySQL 8.4 does not load.

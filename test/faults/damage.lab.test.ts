@@ -19,7 +19,7 @@ import { mispredictions, planRounds } from './rounds.ts';
  * nothing. Set KONVERGE_SEED to repeat the rounds, and `-t 'round 4:'` to run only one.
  */
 const seed = Number(process.env['KONVERGE_SEED'] ?? Date.now() % 1e9);
-const rounds = planRounds(seed);
+const rounds = await planRounds(seed);
 
 describe.sequential(`damage, KONVERGE_SEED=${seed}`, () => {
   it('the cluster starts converged', () => {

@@ -132,7 +132,7 @@ const describePod = (pod: PodTraits) =>
 
 const cases = [
   ...listed.map((pods) => ({ pods: pods.map((pod) => ({ ...ordinary, ...pod })), force: false })),
-  ...fc.sample(randomNode, { seed: 1, numRuns: 40, unbiased: true }),
+  ...(await fc.sample(randomNode, { seed: 1, numRuns: 40, unbiased: true })),
 ].map(
   ({ pods, force }, i) =>
     [i, `${pods.map(describePod).join('; ')}${force ? '; forced' : ''}`, [ordinary, ...pods], force] as const,

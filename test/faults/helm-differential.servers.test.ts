@@ -47,7 +47,9 @@ describeUpstream("upstream's charts", () => {
     '%s with Helm %i',
     async (file, major) => {
       const servers = await startServerPair();
-      onTestFinished(async () => void (await servers.stop()));
+      onTestFinished(async () => {
+        await servers.stop();
+      });
       const [, name = ''] = /\/(.+)-\d/.exec(file) ?? [];
       const path = join(upstream, file);
       const values = valuesByChart[name] ?? ['{}', '{ podLabels: { changed: label } }'];

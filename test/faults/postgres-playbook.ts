@@ -5,7 +5,7 @@ import { postgres, postgresDatabase, postgresExtension, postgresGrant, postgresU
 import type { inventory } from '../lab/variants/plain.ts';
 
 // The role checks its vars.
-const vars = z.custom<never>().parse(JSON.parse(process.env['KONVERGE_TEST_STEP'] ?? ''));
+const vars = z.custom<Parameters<typeof postgres>[0]>().parse(JSON.parse(process.env['KONVERGE_TEST_STEP'] ?? ''));
 
 const shop = tasks('shop', async ({ ensure }) => {
   await ensure(

@@ -8,12 +8,12 @@ export interface AppliedDamage extends Omit<Damage, 'hosts'> {
 }
 
 /** Shuffles all damages into rounds of `size`, deterministically for a seed. Each round keeps the order of `damages`. */
-export function planRounds(seed: number, size = 7): readonly (readonly AppliedDamage[])[] {
+export async function planRounds(seed: number, size = 7): Promise<readonly (readonly AppliedDamage[])[]> {
   const placements = damages.map(({ hosts }, index) => fc.constantFrom(...hosts).map((host) => ({ index, host })));
   const all = fc
     .tuple(...placements)
     .chain((placed) => fc.shuffledSubarray(placed, { minLength: placed.length, maxLength: placed.length }));
-  const [shuffled = []] = fc.sample(all, { seed, numRuns: 1 });
+  const [shuffled = []] = await fc.sample(all, { seed, numRuns: 1 });
 
   const alone = shuffled.filter(({ index }) => damages[index]?.isAlone === true);
   const mixed = shuffled.filter((placed) => !alone.includes(placed));

@@ -64,9 +64,9 @@ test.each([
   ['json', jsonKeys, writeJson],
   ['yaml', yamlKeys, writeYaml],
   ['toml', tomlKeys, writeToml],
-] as const)('in %s, another parser sees exactly the requested change', (format, keys, write) => {
+] as const)('in %s, another parser sees exactly the requested change', async (format, keys, write) => {
   const inputs = fc.tuple(tree(2), patches.filter(isValues), styles, fc.constantFrom('\n', '\n', '\r\n'));
-  const cases = fc.sample(inputs, { numRuns, seed }).map(([data, values, style, eol]) => {
+  const cases = (await fc.sample(inputs, { numRuns, seed })).map(([data, values, style, eol]) => {
     const before = write(data, pickerOf(style)).replaceAll('\n', eol);
     const { after, refusal } = editText(keys('/x', { values }), before);
     return { before, values, after, refusal, again: editText(keys('/x', { values }), after).after };

@@ -14,7 +14,7 @@ export async function assertProperty<Ts extends [unknown, ...unknown[]]>(
   /** Divides the number of runs, for checks that start a process each time. */
   runsDivisor = 1,
 ): Promise<void> {
-  const property = fc.asyncProperty(fc.tuple<Ts>(...arbitraries), async (values) => check(...values));
+  const property = fc.property(fc.tuple<Ts>(...arbitraries), async (values) => check(...values));
   await fc.assert(property, { numRuns: Math.ceil(Number(runs ?? 100) / runsDivisor), seed });
 }
 

@@ -163,7 +163,7 @@ test(`${count} histories keep the invariants (KONVERGE_SEED=${seed})`, {
   const seen = { kills: 0, rollbacks: 0 };
   let isCurrent = true;
 
-  for (const [id, step] of fc.sample(steps, { seed, numRuns: count, unbiased: true }).entries()) {
+  for (const [id, step] of (await fc.sample(steps, { seed, numRuns: count, unbiased: true })).entries()) {
     // Most of what can go wrong follows an interrupted change.
     const isInterrupted = isCurrent && machines.some((machine) => machine.hasSavedState());
     const back = path.length > maxRuns ? 1 + (id % maxRuns) : isInterrupted ? 0 : step.back;

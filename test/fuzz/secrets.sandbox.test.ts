@@ -138,7 +138,7 @@ test('a secret is masked when terminal escapes split it', async () => {
   );
 });
 
-const values = fc.sample(
+const values = await fc.sample(
   password.filter((text) => !/[\0\n]/.test(text)),
   { numRuns: 60, seed },
 );

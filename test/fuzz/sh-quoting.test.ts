@@ -32,10 +32,10 @@ printf '<%s>' ${value}`,
 const fragments = [...' \t\n\'"`$\\#;&|()<>{}*?~!aé'.split(''), '$(echo x)', '${HOME}', '\nEND\n'];
 const values = [
   '',
-  ...fc.sample(
+  ...(await fc.sample(
     fc.array(fc.constantFrom(...fragments), { minLength: 1 }).map((parts) => parts.join('')),
     { numRuns: 25, seed: 1 },
-  ),
+  )),
 ];
 
 describe.each(shells)('under %s', (shell) => {

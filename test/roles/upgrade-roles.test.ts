@@ -176,7 +176,9 @@ test.each([
   const root = await createFileTree({ [flags]: 'A="--node-ip=10.0.0.5 --pod-infra-container-image=r/pause:3.10"\n' });
   const resource = upgradedKubeletConfig('wn01', { version, ignorePreflightErrors: [], kubelet: {} });
   const { appliedChanges } = await fakeHosts({ hosts: inventory, answer: () => '' }).run(
-    tasks('configure', async ({ ensure }) => void (await ensure(resource))),
+    tasks('configure', async ({ ensure }) => {
+      await ensure(resource);
+    }),
     'wn01',
   );
   const script = rebaseScript(root, sh`eval ${appliedChanges[0]?.ran[0]?.text ?? 'false'}`);

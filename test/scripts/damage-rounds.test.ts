@@ -2,14 +2,14 @@ import { expect, it } from 'vitest';
 import { damages } from '../faults/damages.ts';
 import { mispredictions, planRounds } from '../faults/rounds.ts';
 
-it('the rounds include every damage once, and are the same for a seed', () => {
+it('the rounds include every damage once, and are the same for a seed', async () => {
   const seed = 7;
-  const rounds = planRounds(seed);
+  const rounds = await planRounds(seed);
   expect(damages.length).toBeGreaterThanOrEqual(40);
   expect(rounds.flat()).toHaveLength(damages.length);
   expect(new Set(rounds.flat().map(({ command: by }) => by)).size).toBe(damages.length);
-  expect(planRounds(seed)).toEqual(rounds);
-  expect(planRounds(seed + 1)).not.toEqual(rounds);
+  expect(await planRounds(seed)).toEqual(rounds);
+  expect(await planRounds(seed + 1)).not.toEqual(rounds);
 });
 
 it.each([

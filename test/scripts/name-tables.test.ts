@@ -18,10 +18,10 @@ test('a release adds and ends names, and keeps those that its source does not li
   expect(withChanges(list, changes)).toEqual({ boolean: 'gone<38 hidden kept old<30', integer: 'added>=38' });
 });
 
-test('any flag is read from its row, and not from a description', () => {
+test('any flag is read from its row, and not from a description', async () => {
   const types = { '': 'boolean', ' int32': 'integer', ' duration': 'duration', ' int32Slice': 'text' };
   const row = fc.tuple(fc.stringMatching(/^x[a-z-]{0,20}$/), fc.constantFrom(...Object.entries(types)), fc.boolean());
-  fc.assert(
+  await fc.assert(
     fc.property(row, ([name, [declared, type], hasLetter]) => {
       const help = `${hasLetter ? '  -x, ' : '      '}--${name}${declared}    See\n                --other too.\n`;
       expect([...parseFlags(help)]).toEqual([[name, type]]);

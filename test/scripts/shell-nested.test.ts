@@ -14,19 +14,19 @@ const commands = [
 ];
 const script = fc.array(fc.constantFrom(...commands), { minLength: 1 }).map((lines) => ` ${lines.join('\n')}\n`);
 
-test('finds exactly the body of a substitution, and the argument of eval', () => {
+test('finds exactly the body of a substitution, and the argument of eval', async () => {
   const property = fc.property(script, script, (body, argument) => {
     expect(findNestedScripts(`a="$(${body})"; eval ${quote(argument)}`)).toEqual([
       { text: body, kind: 'substitution' },
       { text: argument, kind: 'command' },
     ]);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
-test('reads any text to its end', () => {
+test('reads any text to its end', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'\'"\\`$(){}<#\n a'.split(''), '$(', '${', '<<', 'case ') });
-  fc.assert(
+  await fc.assert(
     fc.property(text, (source) => {
       for (const nested of findNestedScripts(source)) expect(nested.text.length).toBeLessThanOrEqual(source.length);
     }),

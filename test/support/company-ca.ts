@@ -21,7 +21,7 @@ export function issueCa(
   } = {},
 ): Issued {
   const cwd = mkdtempSync(join(tmpdir(), 'konverge-ca-'));
-  const key = String(pair.privateKey.export({ type: 'pkcs8', format: 'pem' }));
+  const key = pair.privateKey.export({ type: 'pkcs8', format: 'pem' });
   try {
     writeFileSync(join(cwd, 'key'), key);
     writeFileSync(join(cwd, 'issuer'), `${issuer?.certificate}${issuer?.key}`);

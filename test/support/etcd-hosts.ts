@@ -80,7 +80,10 @@ export async function createEtcdHosts(
       await end();
       hosts.set(name, await createHost(view));
     },
-    cut: (name, isCut = true) => void (isCut ? disconnected.add(name) : disconnected.delete(name)),
+    cut: (name, isCut = true) => {
+      if (isCut) disconnected.add(name);
+      else disconnected.delete(name);
+    },
     async run(step, on, options) {
       const { appliedChanges, notes } = await engine.run(step, on, options);
       const changes = appliedChanges.filter(({ status }) => status !== 'ok');

@@ -23,8 +23,8 @@ export const issueLeaf = (ca: Issued, ...addresses: readonly string[]): Issued =
 
 export function serviceAccountFiles(pair = generateKeyPairSync('ec', { namedCurve: 'P-256' })) {
   return {
-    'sa.key': String(pair.privateKey.export({ type: 'pkcs8', format: 'pem' })),
-    'sa.pub': String(createPublicKey(pair.privateKey).export({ type: 'spki', format: 'pem' })),
+    'sa.key': pair.privateKey.export({ type: 'pkcs8', format: 'pem' }),
+    'sa.pub': createPublicKey(pair.privateKey).export({ type: 'spki', format: 'pem' }),
   };
 }
 

@@ -14,5 +14,7 @@ ${run('pg_ctl', '-l', '/run/postgresql/log', '-o', "-F -h ''", 'start')}`;
   const { code, stderr } = await runOn('dash', start, environment);
   if (code !== 0) throw new Error(`PostgreSQL did not start: ${stderr.toString()}`);
 
-  onTestFinished(async () => void (await runOn('dash', run('pg_ctl', '-m', 'immediate', 'stop'), environment)));
+  onTestFinished(async () => {
+    await runOn('dash', run('pg_ctl', '-m', 'immediate', 'stop'), environment);
+  });
 }

@@ -36,14 +36,18 @@ export async function createSigner(home: string, name: string): Promise<Signer> 
   return {
     armored: await readFile(join(home, `${name}.asc`), 'utf8'),
     binary: await readFile(join(home, `${name}.gpg`)),
-    clearSign: async (from, to) => void (await gpg('--output', to, '--clear-sign', from)),
+    clearSign: async (from, to) => {
+      await gpg('--output', to, '--clear-sign', from);
+    },
     signRpms: async (dir) => {
       const names = await readdir(dir, { recursive: true });
       const files = names.filter((item) => item.endsWith('.rpm')).map((item) => join(dir, item));
       const macros = ['__gpg /usr/bin/gpg', `_gpg_path ${home}`, `_gpg_name ${name}`];
       await run('rpmsign', [...macros.flatMap((item) => ['--define', item]), '--addsign', ...files]);
     },
-    detachSign: async (from, to) => void (await gpg('--output', to, '--armor', '--detach-sign', from)),
+    detachSign: async (from, to) => {
+      await gpg('--output', to, '--armor', '--detach-sign', from);
+    },
   };
 }
 

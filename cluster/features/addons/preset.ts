@@ -43,8 +43,7 @@ interface Checked {
 }
 
 export type PresetSource =
-  | { readonly chart: RemoteChart & Checked }
-  | { readonly manifests: readonly ({ readonly url: string } & Checked)[] };
+  { readonly chart: RemoteChart & Checked } | { readonly manifests: readonly ({ readonly url: string } & Checked)[] };
 
 /** Fields of a KubeletConfiguration or a KubeProxyConfiguration. */
 export type ConfigFields = AddonVars['kubeadm']['kubelet'];

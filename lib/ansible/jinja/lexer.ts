@@ -58,7 +58,7 @@ export function readHeader(text: string): { readonly syntax: Syntax; readonly st
 function readTokens(text: string, start: number, closing: RegExp): { tokens: string[]; end: RegExpExecArray } {
   const tokens: string[] = [];
   let braces = 0;
-  for (let offset = skipSpaces(text, start); ; ) {
+  for (let offset = skipSpaces(text, start); ;) {
     countSteps(5);
     const end = braces === 0 ? matchAt(closing, text, offset) : null;
     if (end !== null) return { tokens, end };

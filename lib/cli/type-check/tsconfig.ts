@@ -2,35 +2,14 @@
 
 import { readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { dirname, join, resolve } from 'node:path';
+import { dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { z } from 'zod';
-import { runCompiler } from './tsc.ts';
-
-const names = z.array(z.string()).optional();
-
-/** The output of `--showConfig`. Its paths start in the folder of the configuration, except those of `paths`. */
-const shownConfig = z.object({
-  compilerOptions: z
-    .looseObject({
-      baseUrl: z.string().optional(),
-      customConditions: names,
-      lib: names,
-      module: z.string().optional(),
-      noCheck: z.boolean().optional(),
-      paths: z.record(z.string(), z.array(z.string())).optional(),
-      rootDirs: names,
-      typeRoots: names,
-      types: names,
-    })
-    .default({}),
-  files: z.array(z.string()).default([]),
-  references: z.array(z.object({ path: z.string() })).default([]),
-});
+import { type ParsedConfig, parseConfig } from './parse-config.ts';
 
 export interface Tsconfig {
   readonly folder: string;
-  readonly options: z.output<typeof shownConfig>['compilerOptions'];
+  readonly options: ParsedConfig['options'];
   /** The folder of the file that sets `paths`. */
   readonly pathsFolder: string;
   /** The source files that it includes. */
@@ -49,15 +28,13 @@ export async function readTsconfig(path: string, source: string, visited = new S
   visited.add(path);
   const folder = dirname(path);
   const chain = readChain(path);
-  const output = await runCompiler(['--project', path, '--showConfig'], folder);
-  if (!output.startsWith('{')) throw new Error(output);
-  const { compilerOptions: options, files, references } = shownConfig.parse(JSON.parse(output));
+  const { options, files, references } = await parseConfig(path);
   const configFiles = chain.map(({ file }) => file);
   const pathsFolder = dirname(chain.findLast(({ setsPaths }) => setsPaths)?.file ?? path);
-  const own = { folder, options, pathsFolder, configFiles, files: files.map((file) => resolve(folder, file)) };
+  const own = { folder, options, pathsFolder, configFiles, files };
   if (own.files.includes(source)) return own;
   for (const reference of references) {
-    const file = resolve(folder, reference.path, reference.path.endsWith('.json') ? '' : 'tsconfig.json');
+    const file = reference.endsWith('.json') ? reference : join(reference, 'tsconfig.json');
     // A monorepo refers to each of its packages, which do not include the files of another.
     if (visited.has(file) || !source.startsWith(`${dirname(file)}/`) || !isFile(file)) continue;
     const referenced = await readTsconfig(file, source, visited);
@@ -91,7 +68,7 @@ function readChain(file: string, extending: readonly string[] = []): readonly Co
   ];
 }
 
-/** @throws Error if the file is missing, which `--showConfig` would ignore */
+/** @throws Error if the file is missing, which `parseConfig` would ignore */
 function locateBase(base: string, config: string): string {
   for (const name of [base, `${base}.json`, join(base, 'tsconfig.json')]) {
     try {

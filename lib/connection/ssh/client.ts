@@ -138,7 +138,7 @@ function openTcp({ host, timeoutMs, options: { signal } }: LoginContext): Promis
     signal?.throwIfAborted();
     const family = { inet: 4, inet6: 6 }[getSetting(host.config, 'addressfamily') ?? ''] ?? 0;
     const socket = connectTcp({ host: host.host, port: host.port, family, noDelay: true });
-    // With the option `signal`, Node 20 would keep a listener for each attempt.
+    // With the option `signal`, Node would keep a listener for each attempt.
     const abort = (): void => void socket.destroy(new Error('the login was aborted', { cause: signal?.reason }));
     signal?.addEventListener('abort', abort, { once: true });
     socket.once('close', () => signal?.removeEventListener('abort', abort));

@@ -1,7 +1,7 @@
 // Lets a host go first that has an unconfirmed change from an earlier run. That change may have broken it, and it may
 // need no further one, so the trials of turns.ts alone would try the change on a healthy host.
 
-import { createSignal, resolveWithin, yieldToEventLoop } from '../../core/async.ts';
+import { resolveWithin, yieldToEventLoop } from '../../core/async.ts';
 import { type PendingRollback, stateName } from '../../resources/rollback/pending.ts';
 import { listSpellings } from '../../resources/rollback/with-rollback.ts';
 
@@ -57,7 +57,7 @@ export class HostOrder {
   readonly #connections = new Set<Promise<unknown>>();
   /** For each host that has saved state, its change by the name of that state. */
   readonly #pending = new Map<string, Map<string, Unconfirmed>>();
-  #change = createSignal();
+  #change = Promise.withResolvers<void>();
 
   /** Call it for all hosts of a batch before the first one starts. */
   follow(host: string, play: string, roles: readonly string[]): HostProgress {
@@ -170,12 +170,12 @@ export class HostOrder {
   /** Lets the hosts that wait look again. Call it when the result of a `needsTrial` may have changed. */
   notify(): void {
     this.#change.resolve();
-    this.#change = createSignal();
+    this.#change = Promise.withResolvers<void>();
   }
 
   /** Returns the function that ends the wait for the host's connection. */
   #expectConnection(host: string): () => void {
-    const connection = createSignal();
+    const connection = Promise.withResolvers<void>();
     if (!this.#connectedHosts.has(host)) {
       const limited = resolveWithin(connection.promise, connectionWaitMs);
       this.#connections.add(limited);

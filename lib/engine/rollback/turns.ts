@@ -1,7 +1,6 @@
 // Lets the first host that needs a change make it alone. The others wait, and are refused if it fails. `serial` cannot do
 // this, because its first host may need no change.
 
-import { createSignal } from '../../core/async.ts';
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import type { HostOrder } from './host-order.ts';
@@ -124,7 +123,7 @@ function createTrials(onPassed: () => void): TrialQueue {
     if (trials.failedHost !== undefined) throw refusal(trials.failedHost);
     if (!needsTrial(trial)) return undefined;
 
-    const end = createSignal();
+    const end = Promise.withResolvers<void>();
     trials.running = end.promise;
     return (result) => {
       if (result === 'failed') trials.failedHost = host;
@@ -147,7 +146,7 @@ function createCopyLocks(): (turn: Turn) => Promise<() => void> {
   return async ({ host, group }) => {
     const key = `${host} ${group}`;
     const previousUse = lastUses.get(key);
-    const use = createSignal();
+    const use = Promise.withResolvers<void>();
     lastUses.set(key, use.promise);
 
     await previousUse;

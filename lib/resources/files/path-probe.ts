@@ -73,8 +73,7 @@ export const typeChange = (state: PathState, to: string): Change => ({ path: 'ty
 
 /** `sha256`, `content` and `hasAcl` are set for a regular file if the probe printed them. */
 export type FileState =
-  | AbsentOrLink
-  | (Node & { readonly sha256?: string; readonly content?: Buffer; readonly hasAcl?: boolean });
+  AbsentOrLink | (Node & { readonly sha256?: string; readonly content?: Buffer; readonly hasAcl?: boolean });
 
 /** Parses the output of `inspectPath`, a sha256sum(1) line and optionally an `acl` line, or a `content` line with the content. */
 export function parseFileState(out: Buffer): FileState {

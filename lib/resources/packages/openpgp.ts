@@ -78,7 +78,7 @@ function readLength(data: Buffer, at: number): readonly [length: number, start: 
 
 function parsePackets(data: Buffer): readonly Packet[] {
   const packets: Packet[] = [];
-  for (let at = 0; at < data.length; ) {
+  for (let at = 0; at < data.length;) {
     const header = data.readUInt8(at);
     if (header < 0x80) throw new RangeError('not a packet');
     const legacy = header < 0xc0;
@@ -156,7 +156,7 @@ function parseSignature(body: Buffer): readonly Signature[] {
 
 function parseSubpackets(area: Buffer): ReadonlyMap<number, Buffer> {
   const result = new Map<number, Buffer>();
-  for (let at = 0; at < area.length; ) {
+  for (let at = 0; at < area.length;) {
     const [length, start] = readLength(area, at);
     const subpacket = slice(area, start, length);
     result.set(subpacket.readUInt8(0) & 127, subpacket.subarray(1));

@@ -43,7 +43,9 @@ describe.each(['MariaDB', 'MySQL 8.4'] as const)('%s', (flavor) => {
 
   async function setGlobal(setting, value, former) {
     await server.sql(`SET GLOBAL ${setting} = ${value}`);
-    onTestFinished(async () => void (await server.sql(`SET GLOBAL ${setting} = ${former}`)));
+    onTestFinished(async () => {
+      await server.sql(`SET GLOBAL ${setting} = ${former}`);
+    });
   }
 
   test.each(shells)('creates and removes a user, a database and a grant, under %s', async (shell) => {
@@ -248,7 +250,9 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
           ? "CHANGE MASTER 'a' TO MASTER_HOST = 'localhost'"
           : "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'localhost'",
       );
-      onTestFinished(async () => void (await server.sql(isMariadb ? "RESET SLAVE 'a' ALL" : 'RESET REPLICA ALL')));
+      onTestFinished(async () => {
+        await server.sql(isMariadb ? "RESET SLAVE 'a' ALL" : 'RESET REPLICA ALL');
+      });
     } else await setGlobal('read_only', 'ON', 'OFF');
 
     expect(await host.run([user('copied'), mysqlDatabaseAbsent('none', on())])).toEqual([]);

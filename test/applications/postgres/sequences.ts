@@ -62,7 +62,7 @@ export async function expectHistoriesToMatch(server: Server, count: number): Pro
   // It records the arguments and the environment of each call, and runs the real program.
   await server.stub('runuser', `{ echo "$@"; env; } >>"$MEMORY/calls"; exec /usr/sbin/runuser "$@"`);
 
-  for (const [run, sample] of fc.sample(history, { seed, numRuns: count }).entries()) {
+  for (const [run, sample] of (await fc.sample(history, { seed, numRuns: count })).entries()) {
     await checkHistory(server, run, sample).catch((cause: unknown) => {
       throw new Error(`seed ${seed}: ${JSON.stringify(sample)}`, { cause });
     });

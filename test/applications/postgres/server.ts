@@ -56,7 +56,9 @@ export async function startServer(build: Build = 'Debian', encoding = 'UTF8'): P
 runuser -u postgres -- initdb --no-sync --locale C -E ${encoding} --auth-local peer --auth-host scram-sha-256 ${dataDir}
 printf '%s\n' 'fsync = off' 'log_statement = all' >>${dataDir}/postgresql.conf`);
   await control('start');
-  onTestFinished(async () => void (await control('stop', '-m', 'immediate').catch(() => '')));
+  onTestFinished(async () => {
+    await control('stop', '-m', 'immediate').catch(() => '');
+  });
 
   const client = sh`psql -X -qAt`;
   return {

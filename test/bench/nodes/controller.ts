@@ -127,7 +127,9 @@ async function runSteps(...steps: readonly Step<ClusterVars>[]): Promise<void> {
     history: new Map(),
     forks,
     abandoned: new AbortController().signal,
-    emit: (event) => void (event.type === 'note' && messages.push(`note: ${event.host}: ${event.text}`)),
+    emit: (event) => {
+      if (event.type === 'note') messages.push(`note: ${event.host}: ${event.text}`);
+    },
     fail(host, _play, error) {
       failedHosts.add(host);
       messages.unshift(`failed: ${host}: ${error.message}`);

@@ -70,9 +70,9 @@ test('refuses a CA whose clients another one would trust', () => {
   expect(check({ kubernetes: valid, etcd: root })).toEqual([expect.stringContaining('kubernetes: is the CA etcd')]);
 });
 
-test('a certificate with a piece missing is refused', () => {
+test('a certificate with a piece missing is refused', async () => {
   const cut = (at: number, length: number) => valid.certificate.slice(0, at) + valid.certificate.slice(at + length);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(400), fc.integer({ min: 2, max: 100 }), (at, length) => {
       expect(check({ kubernetes: { ...valid, certificate: cut(at, length) } })).toContainEqual(
         expect.stringMatching(/^error/),

@@ -87,9 +87,9 @@ test('long runs of spaces in a chain get an answer', () => {
   expect(() => checkCa({ ...supply(), certificate })).not.toThrow();
 });
 
-test('damaged DER never throws, and a truncated certificate always has a defect', () => {
+test('damaged DER never throws, and a truncated certificate always has a defect', async () => {
   const { raw } = new X509Certificate(good);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.nat(raw.length - 1), fc.nat(255), (at, byte) => {
       const der = Buffer.from(raw).fill(byte, at, at + 1);
       findParseDefects(der);

@@ -229,7 +229,7 @@ test.each<[string, object]>([
 });
 
 describe('the readers', () => {
-  test('read an integer in every base', () => {
+  test('read an integer in every base', async () => {
     const spell = (n: number) => [
       `${n}`,
       `0x${n.toString(16)}`,
@@ -237,7 +237,7 @@ describe('the readers', () => {
       `0O${n.toString(8)}`,
       `0b_${n.toString(2)}`,
     ];
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1 }), (n) => {
         for (const text of spell(n)) expect([parseInteger(text), parseInteger(`-${text}`)]).toEqual([n, -n]);
       }),
@@ -249,8 +249,8 @@ describe('the readers', () => {
     expect(parseInteger(text)).toBeUndefined();
   });
 
-  test('read an IPv4 address in IPv6 notation', () => {
-    fc.assert(
+  test('read an IPv4 address in IPv6 notation', async () => {
+    await fc.assert(
       fc.property(fc.ipV4(), (address) => {
         expect(parseAddress(`::FFFF:${address}`)).toBe(address);
       }),

@@ -263,10 +263,10 @@ it('separates the refusals of one host where they share a line', () => {
   expect(formatFailureLine(refusedForFindings(findings))).toBe('a would lose env; b would lose Nice');
 });
 
-it('finds a difference in any document that gets a further value, and none in an equal one', () => {
+it('finds a difference in any document that gets a further value, and none in an equal one', async () => {
   const compare = (before: unknown, after: unknown) =>
     listDifferences({ id: 'a', name: 'a', before: flatten(before), after: flatten(after) });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.jsonValue(), fc.oneof(fc.string(), fc.integer(), fc.boolean()), (rest, value) => {
       expect(compare({ rest }, structuredClone({ rest }))).toEqual([]);
       expect(compare({ rest, own: [{ value }] }, { rest })).toMatchObject([{ key: 'own.value', from: String(value) }]);
@@ -275,9 +275,9 @@ it('finds a difference in any document that gets a further value, and none in an
   );
 });
 
-it("reads any quoted words of a unit's line", () => {
+it("reads any quoted words of a unit's line", async () => {
   const quote = (word: string) => `"${word.replaceAll(/["\\]/g, '\\$&').replaceAll('%', '%%')}"`;
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.string()), (values) => {
       expect(splitWords(values.map(quote).join(' '))).toEqual(values);
       const line = values.map((value, i) => quote(`V${i}=<${value}>`)).join(' \\\n ');

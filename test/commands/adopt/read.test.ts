@@ -235,11 +235,11 @@ it('converts only one secretbox key for Secrets, which is older than any generat
   expect(listKeyNames(['key1', generated])).toEqual([generated, 'key1']);
 });
 
-it('parseFlags reads any value, after = or as the next argument', () => {
+it('parseFlags reads any value, after = or as the next argument', async () => {
   const flags = fc.uniqueArray(fc.tuple(fc.stringMatching(/^[a-z][a-z-]*$/), fc.string(), fc.boolean()), {
     selector: ([name]) => name,
   });
-  fc.assert(
+  await fc.assert(
     fc.property(flags, (list) => {
       const args = list.flatMap(([name, value, isInline]) =>
         isInline || value.startsWith('-') ? `--${name}=${value}` : [`--${name}`, value],

@@ -169,7 +169,7 @@ test.each([
   expect([groups.controlPlane.join(' '), groups.workers.join(' ')]).toEqual(expected);
 });
 
-test('any list gives distinct, valid names or an error with a fix', () => {
+test('any list gives distinct, valid names or an error with a fix', async () => {
   const part = fc.constantFrom(
     'a',
     'B',
@@ -197,7 +197,7 @@ test('any list gives distinct, valid names or an error with a fix', () => {
       return code === 'BadInput' && details.fix !== undefined;
     }
   };
-  fc.assert(
+  await fc.assert(
     fc.property(list, list, (a, b) => {
       expect(outcome(a, b)).toBe(true);
     }),

@@ -88,7 +88,7 @@ test.each([
   expect(() => merged(text)).not.toThrow('hunter22');
 });
 
-test('any other entries survive a merge, in YAML and in JSON, and a second merge changes nothing', () => {
+test('any other entries survive a merge, in YAML and in JSON, and a second merge changes nothing', async () => {
   const names = fc.uniqueArray(
     fc.string().filter((name) => !name.startsWith('lab')),
     { maxLength: 3 },
@@ -104,5 +104,5 @@ test('any other entries survive a merge, in YAML and in JSON, and a second merge
     for (const [key, entries] of Object.entries(config)) expect(after[key].slice(0, -1)).toEqual(entries);
     expect(merged(text)).toBe(text);
   });
-  fc.assert(property, { seed: 1, numRuns: 40 });
+  await fc.assert(property, { seed: 1, numRuns: 40 });
 });

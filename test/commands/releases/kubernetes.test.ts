@@ -7,7 +7,7 @@ const entry = fc.record({
   version: fc.tuple(fc.nat(99), fc.constantFrom('', '~rc.1')).map(([patch, suffix]) => `1.36.${patch}${suffix}`),
 });
 
-test('both indexes give the releases of kubeadm, without other packages and pre-releases', () => {
+test('both indexes give the releases of kubeadm, without other packages and pre-releases', async () => {
   const property = fc.property(fc.array(entry), (entries) => {
     const expected = entries.flatMap(({ name, version }) =>
       name === 'kubeadm' && !version.includes('~') ? version : [],
@@ -18,5 +18,5 @@ test('both indexes give the releases of kubeadm, without other packages and pre-
     );
     expect([parseDebIndex(deb.join('\n')), parseRpmIndex(rpm.join('\n'))]).toEqual([expected, expected]);
   });
-  fc.assert(property, { seed: 1, numRuns: 50 });
+  await fc.assert(property, { seed: 1, numRuns: 50 });
 });

@@ -48,7 +48,7 @@ test('a newer format is refused before any host is contacted, plain and encrypte
 
 test('about.json is found at any position in the archive', async () => {
   const sizes = fc.array(fc.oneof(fc.nat(100_000), fc.constantFrom(0, 512, 15_360, 15_872)), { maxLength: 4 });
-  const isRefused = fc.asyncProperty(sizes, async (fileSizes) => {
+  const isRefused = fc.property(sizes, async (fileSizes) => {
     await expect(validate(await newerBackup(fileSizes))).rejects.toThrow(reason);
   });
   await fc.assert(isRefused, { seed: 1, numRuns: 25, examples: [[[15_360]], [[15_872]]] });

@@ -30,6 +30,10 @@ const [, resources] = Object.entries(changes).find(([name]) => name === process.
 await main(
   import.meta,
   playbook('site', ({ all }) => [
-    play('Firewall', all, [tasks('firewall', async ({ ensure }) => void (await ensure(resources)))]),
+    play('Firewall', all, [
+      tasks('firewall', async ({ ensure }) => {
+        await ensure(resources);
+      }),
+    ]),
   ]),
 );

@@ -104,7 +104,9 @@ async function createWebhook(namespace: string, failurePolicy: string) {
     metadata: { name: namespace },
     webhooks: [webhook],
   });
-  onTestFinished(async () => void (await server.call('DELETE', path)));
+  onTestFinished(async () => {
+    await server.call('DELETE', path);
+  });
 }
 
 test('a healthy cluster admits the pods of every kind of workload, and none is created', async () => {
@@ -224,7 +226,9 @@ test('an APIService without a Service is reported', async () => {
     metadata: { name: 'v1beta1.metrics.k8s.io' },
     spec: { group: 'metrics.k8s.io', version: 'v1beta1', groupPriorityMinimum: 100, versionPriority: 100, service },
   });
-  onTestFinished(async () => void (await server.call('DELETE', path)));
+  onTestFinished(async () => {
+    await server.call('DELETE', path);
+  });
   await expect
     .poll(() => read(unavailableApisProbe(api)), { timeout: 60_000 })
     .toMatchObject([

@@ -121,7 +121,9 @@ async function createWebhook(name: string, resources: readonly string[], setting
   };
   const collection = '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations';
   const path = await create(collection, { metadata: { name }, webhooks: [webhook] });
-  onTestFinished(async () => void (await server.call('DELETE', path)));
+  onTestFinished(async () => {
+    await server.call('DELETE', path);
+  });
 }
 
 async function checkDrain(node: string) {

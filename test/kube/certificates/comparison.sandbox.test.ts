@@ -158,7 +158,7 @@ describe('no fault', () => {
   const rsa = generateKeyPairSync('rsa', { modulusLength: 2048 });
   const extra = serviceAccountFiles()['sa.pub'];
   const pem = (key: string | undefined, type: 'pkcs1' | 'sec1') =>
-    String(createPrivateKey(key ?? '').export({ type, format: 'pem' }));
+    createPrivateKey(key ?? '').export({ type, format: 'pem' });
   const rsaFiles = serviceAccountFiles(rsa);
   const supplied = issueLeaf(issueCa('department', ca), '10.0.0.3', 'fd00::3');
   const pair = { privateKey: createPrivateKey(ca.key), publicKey: createPublicKey(ca.key) };
@@ -192,7 +192,7 @@ describe('no fault', () => {
       'with RSA keys in PKCS #1',
       {
         'sa.key': pem(rsaFiles['sa.key'], 'pkcs1'),
-        'sa.pub': String(rsa.publicKey.export({ type: 'pkcs1', format: 'pem' })),
+        'sa.pub': rsa.publicKey.export({ type: 'pkcs1', format: 'pem' }),
       },
       rsaFiles,
     ],
@@ -253,7 +253,7 @@ test('no layout of the files lets a private key leave the host', async () => {
     '-----BEGIN PUBLIC KEY-----\n',
     firstCertificate(root.certificate),
   ];
-  const property = fc.asyncProperty(fc.array(fc.constantFrom(...parts), { minLength: 1 }), async (texts) => {
+  const property = fc.property(fc.array(fc.constantFrom(...parts), { minLength: 1 }), async (texts) => {
     const { output } = await readPki(
       Object.fromEntries(['ca.crt', 'ca.key', 'sa.pub'].map((path) => [path, texts.join('')])),
     );

@@ -78,7 +78,7 @@ export function supply(ownFields: Partial<Fields> = {}, rootFields: Partial<Fiel
   const root = { key: rootKey, subject: text(0x0c, 'root'), ...rootFields };
   return {
     certificate: issue(own, root) + issue(root, root),
-    key: String(own.key.export({ type: 'pkcs8', format: 'pem' })),
+    key: own.key.export({ type: 'pkcs8', format: 'pem' }),
   };
 }
 

@@ -31,10 +31,10 @@ test('keeps paths, and errors about tokens', () => {
   expect(quoteProgram(line)).toBe(line);
 });
 
-test('any log gives at most one short line without control codes', () => {
+test('any log gives at most one short line without control codes', async () => {
   const logs = fc.array(fc.string({ unit: 'binary-ascii', maxLength: 2000, size: 'max' }), { maxLength: 3 });
   const isShortLine = (lines: string[]) => {
     expect(findLogReason(lines) ?? '').toMatch(/^\P{Cc}{0,401}$/u);
   };
-  fc.assert(fc.property(logs, isShortLine), { seed: 1, numRuns: 50 });
+  await fc.assert(fc.property(logs, isShortLine), { seed: 1, numRuns: 50 });
 });

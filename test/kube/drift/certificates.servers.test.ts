@@ -108,10 +108,9 @@ test('even without its marker, no step of rotate-ca is a fault, while other node
     return { ...pki, name, address: '127.0.0.1' };
   };
   const install = (...trust: Parameters<typeof installedAuthorities>) =>
-    run(
-      async ({ ensure }) =>
-        void (await ensure(oldFilesKept, newFilesGenerated(config), installedAuthorities(...trust))),
-    );
+    run(async ({ ensure }) => {
+      await ensure(oldFilesKept, newFilesGenerated(config), installedAuthorities(...trust));
+    });
   const reissue = (names: readonly string[]) =>
     shell(sh`{ ${reissueCertificates(names)}
 } </etc/config`);

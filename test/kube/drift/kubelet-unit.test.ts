@@ -15,7 +15,7 @@ test.each([
   expect(parse(line)).toEqual([]);
 });
 
-test('flags are found in each form, without their values', () => {
+test('flags are found in each form, without their values', async () => {
   const names = fc.array(fc.constantFrom('--v', '--max-pods', '--config-dir'), { minLength: 1 });
   const forms = fc.constantFrom(
     'KUBELET_EXTRA_ARGS=%',
@@ -26,5 +26,5 @@ test('flags are found in each form, without their values', () => {
   const property = fc.property(names, forms, fc.constantFrom(' ', ' \\\n  '), (flags, form, separator) => {
     expect(parse(form.replace('%', flags.map((flag) => `${flag}=a:1`).join(separator)))).toEqual(flags);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

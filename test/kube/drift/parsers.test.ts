@@ -7,7 +7,7 @@ import { parseLogin, printKubeconfigs, splitKubeconfigs } from '../../../kube/dr
 import { parseDryRun } from '../../../kube/drift/rendered-objects.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';
 
-test('the objects of a dry run are read in both layouts, whatever their text', () => {
+test('the objects of a dry run are read in both layouts, whatever their text', async () => {
   const text = fc
     .array(fc.constantFrom('[dryrun] x', 'a: b', '', '\tc', '---'))
     .map((rows) => `x\n${rows.join('\n')}\nx\n`);
@@ -24,7 +24,7 @@ test('the objects of a dry run are read in both layouts, whatever their text', (
     );
     expect(parseDryRun(log.join(''))).toEqual(objects);
   });
-  fc.assert(property, { seed: 1, numRuns: 30 });
+  await fc.assert(property, { seed: 1, numRuns: 30 });
 });
 
 test('no layout of a kubeconfig lets a credential leave the host', async () => {
@@ -39,7 +39,7 @@ test('no layout of a kubeconfig lets a credential leave the host', async () => {
     '{"token":"KEY"}',
     'users:',
   ];
-  const property = fc.asyncProperty(fc.shuffledSubarray(rows, { minLength: 4 }), async (lines) => {
+  const property = fc.property(fc.shuffledSubarray(rows, { minLength: 4 }), async (lines) => {
     writeFileSync(path, lines.join('\n'));
     const output = (await runOn('dash', printKubeconfigs([path, `${path}.absent`]))).stdout.toString();
     expect(output).not.toContain('KEY');

@@ -19,7 +19,9 @@ test('the first member is odd after it has started empty, with the same IDs, and
   const running: ChildProcess[] = [];
   const killAll = () =>
     Promise.all(running.splice(0).map(async (child) => child.kill('SIGKILL') && once(child, 'exit')));
-  onTestFinished(async () => void (await killAll()));
+  onTestFinished(async () => {
+    await killAll();
+  });
   /** As with kubeadm, each member lists those before it, and itself. */
   function start(n: number): void {
     const flags = {

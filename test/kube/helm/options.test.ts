@@ -79,14 +79,14 @@ test('files in .helmignore are no part of a folder', async () => {
   expect(gunzipSync(await packed.archive()).toString()).not.toMatch(/a\.bak|widgets\.yaml/);
 });
 
-test('values reach a YAML parser unchanged, on one line', () => {
+test('values reach a YAML parser unchanged, on one line', async () => {
   const leaf = fc.oneof(
     fc.string({ unit: 'binary' }),
     fc.constantFrom('no', '0644', '\u0085\u2028'),
     fc.integer(),
     fc.boolean(),
   );
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(leaf), (list) => {
       const text = valuesJson({ list, hidden: secret({ list }), omitted: undefined, holes: [undefined] });
       expect(text.trimEnd()).not.toMatch(/[\n\r\u0085\u2028]/);

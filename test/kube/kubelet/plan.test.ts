@@ -12,7 +12,7 @@ describe('config.yaml', () => {
   const plan = (current: string, repairDrift = false, hasResolver = true) =>
     planKubeletConfig({ current, defaults, leftovers: [], repairDrift }, {}, hasResolver);
 
-  test('after any two sets of vars, it has only the second and a manual edit', () => {
+  test('after any two sets of vars, it has only the second and a manual edit', async () => {
     const fields = fc.record(
       {
         maxPods: fc.nat(3),
@@ -38,7 +38,7 @@ describe('config.yaml', () => {
       );
       expect([parse(text), drift]).toEqual([parse(mergeConfigFields(edited, second)), ['podPidsLimit']]);
     });
-    fc.assert(property, { seed: 1, numRuns: 40 });
+    await fc.assert(property, { seed: 1, numRuns: 40 });
   });
 
   test.each([
@@ -73,7 +73,7 @@ describe('kubeadm-flags.env', () => {
   const plan = (current: string, repairDrift = false) =>
     planKubeletFlags({ current, defaults, leftovers: [], repairDrift }, {}, 'a');
 
-  test('any flags can be set, read and removed', () => {
+  test('any flags can be set, read and removed', async () => {
     const flags = fc.dictionary(fc.constantFrom('v', 'node-ip', 'node-labels'), fc.stringMatching(/^[\w=,<$&-]*$/));
     const property = fc.property(flags, (set) => {
       const { text } = planKubeletFlags({ current: defaults, defaults, leftovers: [] }, set, 'a');
@@ -83,7 +83,7 @@ describe('kubeadm-flags.env', () => {
         drift: [],
       });
     });
-    fc.assert(property, { seed: 1, numRuns: 100 });
+    await fc.assert(property, { seed: 1, numRuns: 100 });
   });
 
   test.each([

@@ -58,12 +58,12 @@ test.each([
   expect(parse(pem)).toEqual([{ name: 'csr-1', node: 'wn01', altNames }]);
 });
 
-test('a foreign name is found at any position, whatever its characters', () => {
+test('a foreign name is found at any position, whatever its characters', async () => {
   const own = fc.array(fc.constantFrom(dns('wn01'), ...addresses), { maxLength: 4 });
   const foreign = fc.string({ unit: 'binary-ascii' }).map((text) => `wn01${text}x`);
   const property = fc.property(own, foreign, own, (before, name, after) => {
     const requests = parse(pemOf([...before, dns(name), ...after]));
     expect(requests.map((request) => findUnexpectedName(request, nodes))).toEqual([name]);
   });
-  fc.assert(property, { seed: 1, numRuns: 100 });
+  await fc.assert(property, { seed: 1, numRuns: 100 });
 });

@@ -75,7 +75,7 @@ const aliases = {
 const someAliases = fc.subarray(Object.entries(aliases)).map(Object.fromEntries);
 
 export const connections = [
-  ...fc.sample(fc.tuple(someAliases, someAliases), { seed, numRuns: 15 }).map(([vars, a]) => ({
+  ...(await fc.sample(fc.tuple(someAliases, someAliases), { seed, numRuns: 15 })).map(([vars, a]) => ({
     inventory: JSON.stringify({ all: { vars, hosts: { a } } }),
   })),
   {

@@ -173,7 +173,7 @@ out:
 it.each(ansibleVersions)(
   'expressions, scalars, YAML, lookups and connection vars have the values of %s',
   async (version) => {
-    const generated = fc.sample(fc.stringMatching(/^[-+]?(0[xob])?[01][0189_.:e+]{0,4}[07]$/), {
+    const generated = await fc.sample(fc.stringMatching(/^[-+]?(0[xob])?[01][0189_.:e+]{0,4}[07]$/), {
       seed,
       numRuns: numRuns * 8,
     });
@@ -216,9 +216,9 @@ it.each([
   ['vault_identity_list = prod@pw-client.sh', { 'pw-client.sh': '#!/bin/sh\necho " $* "' }],
 ])('decrypts what ansible-vault encrypts with %s', async (setting, files) => {
   const cwd = createRepository({ 'ansible.cfg': `[defaults]\n${setting}\n`, ...files });
-  const contents = [0, 1, 15, 16, 17, 5000].flatMap((length) =>
-    fc.sample(fc.uint8Array({ minLength: length, maxLength: length }), { seed, numRuns: 1 }),
-  );
+  const contents = [];
+  for (const length of [0, 1, 15, 16, 17, 5000])
+    contents.push(...(await fc.sample(fc.uint8Array({ minLength: length, maxLength: length }), { seed, numRuns: 1 })));
   for (const bytes of contents) writeFileSync(join(cwd, `f${bytes.length}`), bytes);
   await runAnsible('ansible-vault', ['encrypt', ...contents.map(({ length }) => `f${length}`)], { cwd });
   const { decryptVault } = createContext(cwd);

@@ -62,7 +62,7 @@ it.each(ansibleVersions)(
   'an INI value is that of Ansible %s, or a probable mistake',
   { timeout: 600_000 },
   async (version) => {
-    const texts = [...new Set(fc.sample(text, { seed, numRuns: 3000 }).map((value) => value.trim()))];
+    const texts = [...new Set((await fc.sample(text, { seed, numRuns: 3000 })).map((value) => value.trim()))];
     const input = JSON.stringify(texts);
     const expected: (unknown[] | null)[] = JSON.parse(
       await runAnsible('python', ['-W', 'ignore', '-c', oracle], { version, input }),

@@ -82,7 +82,7 @@ function copyRepository(from: string, inventories: readonly string[]): string {
     if (entry.isSymbolicLink() && isSource(path)) sources.push(resolve(dirname(path), readlinkSync(path)));
   add((path, entry) => entry.isSymbolicLink() || isSource(path));
   // A template may name further files.
-  for (let size = 0; size < files.size; ) {
+  for (let size = 0; size < files.size;) {
     const lines = [...files.values()]
       .slice(size)
       .flatMap((bytes) => String(bytes).match(/(?:lookup\(|include |import ).*/g) ?? []);

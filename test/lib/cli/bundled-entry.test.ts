@@ -36,9 +36,9 @@ test.each([
   expect(findCaller(`/project/${file}`, text)).toBe(caller);
 });
 
-test('no text in the arguments hides the end of the call', () => {
+test('no text in the arguments hides the end of the call', async () => {
   const texts = fc.string({ unit: fc.constantFrom('(', ')', '"', '`', '//', '/*', '\\', ';', '\n') });
-  fc.assert(
+  await fc.assert(
     fc.property(texts, (text) => {
       const inline = withRun.replace(', site)', `, playbook(${JSON.stringify(text)}, () => [/[)]/]))`);
       expect([findCaller('/a.js', inline), findCaller('/a.js', inline + log)]).toEqual(['entry', 'unknown']);

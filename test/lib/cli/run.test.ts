@@ -122,7 +122,9 @@ test('an abort kills a command after the grace period, and starts no other', asy
       ...options,
       signal: controller.signal,
       graceSeconds: 0,
-      onEvent: ({ type }) => void (type === 'output' && controller.abort()),
+      onEvent: ({ type }) => {
+        if (type === 'output') controller.abort();
+      },
     },
   );
   expect(result).toMatchObject({ exitCode: 130, failures: [{ error: { code: 'Interrupted' } }] });
@@ -138,7 +140,9 @@ test('an abort kills a command after the grace period, and starts no other', asy
 test("a wait lasts as long as the host's timeoutMultiplier allows, and ends with an abort", async () => {
   const controller = new AbortController();
   let reads = 0;
-  const read = async () => void (++reads === 5 && controller.abort());
+  const read = async () => {
+    if (++reads === 5) controller.abort();
+  };
   const wait = withApply(() => pollUntil(read, { host: 'here', isDone: () => false, seconds: 0.01, every: 0.02 }));
   const options = { ...(await createProject({ timeoutMultiplier: 10_000 })), signal: controller.signal };
   expect(
@@ -268,7 +272,10 @@ test.each(['run-start', 'run-end'])('rejects if an async listener fails at %s', 
 
 test('an abort ends the wait for a listener', async () => {
   const controller = new AbortController();
-  const onEvent = ({ type }: { type: string }) => new Promise(() => void (type === 'run-end' && controller.abort()));
+  const onEvent = ({ type }: { type: string }) =>
+    new Promise(() => {
+      if (type === 'run-end') controller.abort();
+    });
   const options = { ...(await createProject()), signal: controller.signal, graceSeconds: 0, onEvent };
   expect(
     await run(

@@ -36,12 +36,12 @@ describe.each(shells)('under %s', (shell) => {
   });
 });
 
-test('a copy that is cut anywhere gives the whole output or none', () => {
+test('a copy that is cut anywhere gives the whole output or none', async () => {
   const marker = createMarker();
   const property = fc.property(fc.uint8Array(), fc.nat(200), (bytes, length) => {
     const whole = Buffer.concat([bytes, Buffer.from(`${marker}:10;`)]);
     const found = parseOutputCopy({ stdout: whole.subarray(0, length), stderr: Buffer.from(`${marker};`) }, marker, 10);
     expect(found?.stdout).toEqual(length < whole.length ? undefined : Buffer.from(bytes));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });

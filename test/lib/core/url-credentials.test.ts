@@ -68,9 +68,9 @@ it('only a URL with credentials may be encrypted', () => {
   expect(proxy.safeParse({ http: secret('http://host') }).success).toBe(false);
 });
 
-it('encoding is idempotent and preserves the password', () => {
+it('encoding is idempotent and preserves the password', async () => {
   const passwords = fc.string({ unit: 'grapheme' }).filter((text) => !/\/|%[\da-f]{2}/i.test(text));
-  fc.assert(
+  await fc.assert(
     fc.property(passwords, (password) => {
       const url = encodeUrlCredentials(`http://svc:${password}@host`);
       expect(encodeUrlCredentials(url)).toBe(url);

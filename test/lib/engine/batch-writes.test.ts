@@ -154,7 +154,7 @@ test('batched writes give the events, errors, files, stamps and rollbacks of sin
   ];
   let savedTrips = 0;
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       fc.uniqueArray(entry, { minLength: 3, maxLength: 7, selector: ({ kind, name }) => `${kind} ${name}` }),
       fc.constantFrom(false, false, false, true),
       async (entries, hasPlan) => {

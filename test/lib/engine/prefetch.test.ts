@@ -46,7 +46,9 @@ function text(host: string, name: string, desired: string): Resource<string> {
     id: name,
     probe: content(path),
     diff: (state) => (state === desired ? [] : [{ path: 'content', from: state, to: desired }]),
-    apply: async (writer) => void (await writer.run(sh`printf %s ${desired} > ${path}`)),
+    apply: async (writer) => {
+      await writer.run(sh`printf %s ${desired} > ${path}`);
+    },
   };
 }
 
@@ -301,7 +303,9 @@ describe('a role that reads nothing about its host', () => {
   it('acts on its current resources if they differ from the prefetched ones', async () => {
     resetFiles({ 'h1/a': '1' });
     const settings = { name: 'a' };
-    const common = role('common', async ({ ensure }) => void (await ensure(text('h1', settings.name, '1'))));
+    const common = role('common', async ({ ensure }) => {
+      await ensure(text('h1', settings.name, '1'));
+    });
     const probeCache = createProbeCache();
     const fetch: ProbeCache['fetch'] = (target, ...rest) => {
       if (target.host.name === 'h3') settings.name = 'b';
@@ -313,7 +317,9 @@ describe('a role that reads nothing about its host', () => {
 
   it('is told apart from one whose probes depend on the host', async () => {
     resetFiles(Object.fromEntries(names.map((name) => [`${name}/a`, '1'])));
-    const own = role('own', async ({ ensure, facts }) => void (await ensure(text(facts.hostname, 'a', '1'))));
+    const own = role('own', async ({ ensure, facts }) => {
+      await ensure(text(facts.hostname, 'a', '1'));
+    });
     const before = trips();
     await run([play('one', all, [own])]);
     expect(trips()).toEqual(before.map((count) => count + 1));

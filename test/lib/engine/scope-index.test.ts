@@ -17,8 +17,8 @@ const meet = (a: Scope, b: Scope): boolean =>
   a.names.some((name) => b.names.includes(name)) ||
   a.paths.some((own) => b.paths.some((other) => isWithin(own, other) || isWithin(other, own)));
 
-test('the index of a growing list finds what a comparison with each entry finds', () => {
-  fc.assert(
+test('the index of a growing list finds what a comparison with each entry finds', async () => {
+  await fc.assert(
     fc.property(fc.array(scope, { maxLength: 12 }), (scopes) => {
       const entries: Scope[] = [];
       const index = new ScopeIndex(entries, (entry) => entry);
@@ -38,7 +38,9 @@ test('the conflict tracker does not compare unrelated files', () => {
   const tracker = createConflictTracker([], 'web', () => {}, { subscribe: () => {} });
   for (let i = 0; i < count; i++) {
     const resource = Object.defineProperty(file(`/etc/web/${i}`, { content: '' }), 'manages', {
-      get: () => void reads++,
+      get: () => {
+        reads++;
+      },
     });
     tracker.predict(resource);
     tracker.record(resource, i % 2 === 0);

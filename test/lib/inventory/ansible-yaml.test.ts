@@ -6,7 +6,7 @@ import { seed } from '../../fuzz/property.ts';
 
 const parse = (text: string) => parseVarsYaml(text, 'all.yml', {}, { dialect: 'ansible', notes: [] });
 
-test('the indentation inside brackets and quotes changes neither the value nor later line numbers', () => {
+test('the indentation inside brackets and quotes changes neither the value nor later line numbers', async () => {
   const data = fc.array(fc.oneof(fc.string(), fc.dictionary(fc.constantFrom('a', 'b'), fc.array(fc.string()))));
   const property = fc.property(data, fc.constantFrom('', ' ', '\t', '    '), (value, indent) => {
     const flow = JSON.stringify(value, null, 1).replaceAll(/\n */g, `\n${indent}`);
@@ -15,7 +15,7 @@ test('the indentation inside brackets and quotes changes neither the value nor l
     expect(toPlainValue(tree)).toEqual({ top: { list: value, text: 'a b' }, last: 1 });
     expect(treeAt(tree, ['last'])?.origin.line).toBe(text.split('\n').length);
   });
-  fc.assert(property, { seed, numRuns: 50 });
+  await fc.assert(property, { seed, numRuns: 50 });
 });
 
 test.each(['a: "x\nb: "y"', 'a: [1,\nb: 2', 'a: "x\n---\n"', "a: 'x\nb: 1"])('%j is refused, as in Ansible', (text) => {

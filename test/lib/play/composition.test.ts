@@ -18,8 +18,9 @@ describe('use', () => {
       name: 'motd',
       dir,
       vars: z.strictObject({ name: z.string().default('world') }),
-      run: async ({ ensure, template }, vars) =>
-        void (await ensure(file('/etc/motd', { content: template('motd.ejs', vars) }))),
+      run: async ({ ensure, template }, vars) => {
+        await ensure(file('/etc/motd', { content: template('motd.ejs', vars) }));
+      },
     });
     const base = defineRole({
       name: 'base',
@@ -74,8 +75,9 @@ test("tasks receives the host's vars, and takes a condition and tags", async () 
 
 describe('families', () => {
   const names: Record<string, string> = { debian: 'nginx' };
-  const run = async ({ ensure, facts }: Parameters<Parameters<typeof tasks>[1]>[0]) =>
-    void (await ensure(empty(`/${names[facts.os.family]?.toString() ?? (undefined as never as string).trim()}`)));
+  const run = async ({ ensure, facts }: Parameters<Parameters<typeof tasks>[1]>[0]) => {
+    await ensure(empty(`/${names[facts.os.family]?.toString() ?? (undefined as never as string).trim()}`));
+  };
 
   test('a role is validated only for its families, and refuses other hosts', async () => {
     const step = defineRole({ name: 'web', families: ['debian'], run })();

@@ -144,9 +144,9 @@ it('an error in the middle of a long output is shown', () => {
   ]);
 });
 
-it('every output line is either shown or counted, within the limits', () => {
+it('every output line is either shown or counted, within the limits', async () => {
   const line = fc.oneof(fc.string(), fc.constantFrom('error: x', '[ERROR A]: x', 'x'.repeat(2000)));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { maxLength: 80, size: 'max' }), (lines) => {
       const selected = selectRelevantLines(lines);
       const omitted = selected.flatMap((text) => /^\((\d+) more lines?, see/.exec(text)?.[1] ?? []).map(Number);

@@ -53,14 +53,14 @@ mkdir -p /var/spool/cron/crontabs /etc/cron.d; groupadd -f crontab`);
   expect(await host.get('/etc/cron.d/app')).toMatch(/^# Managed by konverge.\nPATH=.*\n@daily root true\n$/);
 });
 
-it('removing a job keeps every other line of a crontab', () => {
+it('removing a job keeps every other line of a crontab', async () => {
   const others = fc.array(fc.constantFrom('\n', 'A=\xff\n', '# note\r\n', '#Ansible: ab\n@daily x\n'));
   const job = fc.constantFrom('', '@daily x\n', '#5 * * * * x\n', '*/2 * * * * x\n');
   const property = fc.property(others, job, others, (before, line, after) => {
     const table = [...before, '#Ansible: a\n', line, ...after].join('');
     expect(withoutAnsibleJob(table, 'a')).toBe([...before, ...after].join(''));
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
 it("block takes over Ansible's blocks in place", async () => {

@@ -42,7 +42,9 @@ ln -s ${root}/usr/bin/docker ${dockerClient}
 PATH=$PATH:${root}/usr/sbin:${containerdBinDir()} dockerd >/run/dockerd.log 2>&1 & echo $!`);
   const withEngine = machineWith(host);
   // The engine stops its containers and its containerd.
-  onTestFinished(async () => void (await host.sh(sh`kill ${pid}; while [ -e /run/docker.pid ]; do sleep 0.1; done`)));
+  onTestFinished(async () => {
+    await host.sh(sh`kill ${pid}; while [ -e /run/docker.pid ]; do sleep 0.1; done`);
+  });
   await withEngine.sh(sh`until docker version >/dev/null 2>&1; do
   kill -0 ${pid} || { cat /run/dockerd.log >&2; exit 1; }
   sleep 0.2

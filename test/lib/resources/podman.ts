@@ -57,6 +57,8 @@ export async function podmanMachine(): Promise<PodmanMachine> {
   );
   await host.sh(sh`mkdir -p /var/lib/containers; mount -t tmpfs tmpfs /var/lib/containers
 ${buildImage} | podman import --quiet - ${testImage}`);
-  onTestFinished(async () => void (await host.sh(sh`podman rm --all --force --time 0`)));
+  onTestFinished(async () => {
+    await host.sh(sh`podman rm --all --force --time 0`);
+  });
   return { ...host, controllerPath: await exposeProgram(host, 'podman', '/usr/bin/podman') };
 }

@@ -21,10 +21,10 @@ it('names the script', () => {
   expect(probeName(probe.script.text)).toBe('sample');
 });
 
-it('parses any printable text unchanged', () => {
+it('parses any printable text unchanged', async () => {
   const text = fc.array(fc.string({ unit: 'grapheme' })).map((parts) => parts.join('\n'));
   const property = fc.property(text, text, text, (a, b, c) => {
     expect(probe.parse(Buffer.from(formatSections({ a, b, c })))).toEqual([a, b, c]);
   });
-  fc.assert(property, { seed: 47 });
+  await fc.assert(property, { seed: 47 });
 });

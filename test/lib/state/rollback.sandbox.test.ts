@@ -77,7 +77,9 @@ const setting = (file: string, value: string): k.Resource<string> => ({
   id: 'port',
   probe: { script: sh`grep -v -x ${`port=${value}`} ${file} | cut -d = -f 2`, parse: (out) => out.toString().trim() },
   diff: (other) => (other === '' ? [] : [{ path: 'port', from: other, to: value }]),
-  apply: async (host) => void (await host.run(sh`echo ${`port=${value}`} >${file}`)),
+  apply: async (host) => {
+    await host.run(sh`echo ${`port=${value}`} >${file}`);
+  },
 });
 
 test.each<[string, Steps]>([

@@ -7,7 +7,9 @@ import { publicKey } from '../../support/public-key.ts';
 
 const hosts = [host('a', '192.0.2.1'), host('b', '192.0.2.2')];
 const ensuring = (...resources: k.Ensurable[]): k.Step =>
-  tasks('test', async ({ ensure }) => void (await ensure(resources)));
+  tasks('test', async ({ ensure }) => {
+    await ensure(resources);
+  });
 const changed = async (state: HostState, ...resources: k.Ensurable[]): Promise<readonly string[]> =>
   (await fakeHosts({ hosts, state }).run(ensuring(...resources), 'a')).appliedChanges.map(({ name }) => name);
 

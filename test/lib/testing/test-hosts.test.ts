@@ -8,9 +8,17 @@ const unit: Resource<string> = {
   id: 'a',
   probe: { script: sh`echo state`, parse: String },
   diff: () => [{ path: 'enabled', to: 'yes', dependsOn: 'unit x' }],
-  apply: async (writer) => void (await writer.run(sh`:`)),
+  apply: async (writer) => {
+    await writer.run(sh`:`);
+  },
 };
-const role = defineRole({ name: 'x', vars: z.strictObject({}), run: async ({ ensure }) => void (await ensure(unit)) });
+const role = defineRole({
+  name: 'x',
+  vars: z.strictObject({}),
+  run: async ({ ensure }) => {
+    await ensure(unit);
+  },
+});
 
 it.each([
   { check: true, dependsOn: 'unit x' },

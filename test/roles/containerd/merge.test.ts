@@ -65,9 +65,9 @@ describe('extra is merged into config.toml', () => {
     expect(await render({ extra: `${extra}\n\n` })).toBe(`${await render({})}\n${extra}\n`);
   });
 
-  it('preserves any string and the type of numbers', () => {
+  it('preserves any string and the type of numbers', async () => {
     const value = fc.oneof(fc.string({ unit: 'binary' }), fc.bigInt(-(2n ** 62n), 2n ** 62n), fc.integer());
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), value, (key, item) => {
         const table = { plugins: { [`a${key}`]: { item } } };
         expect(readToml(formatToml(table))).toEqual(table);

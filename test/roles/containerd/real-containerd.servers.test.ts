@@ -206,7 +206,9 @@ describe('in a sandbox', () => {
     const checkRole = defineRole({
       name: 'check-config',
       vars: z.strictObject({}),
-      run: async ({ ensure }) => void (await ensure(config, check)),
+      run: async ({ ensure }) => {
+        await ensure(config, check);
+      },
     });
     await applyRole(host, checkRole({}));
     await host.put('/etc/containerd/more.toml', `version = 2\n${cri}`);

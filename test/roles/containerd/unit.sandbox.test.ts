@@ -51,7 +51,7 @@ test('the unit creates the reserved cgroups only in the controllers of cgroup v1
 test('discovery reads back any environment', async () => {
   const text = fc.string({ unit: fc.constantFrom(...`a "'\\%$=#;é`.split('')) });
   await fc.assert(
-    fc.asyncProperty(fc.dictionary(fc.stringMatching(/^[A-Z]\w{0,5}$/), text), async (environment) => {
+    fc.property(fc.dictionary(fc.stringMatching(/^[A-Z]\w{0,5}$/), text), async (environment) => {
       const lines = parseUnit(await render({ environment })).get('Service.Environment') ?? [];
       expect([...parseEnvironment(lines)]).toEqual(Object.entries(environment));
     }),

@@ -27,9 +27,9 @@ test('without a known archive, the first source of the release is taken for it',
   });
 });
 
-test('both formats give the same sources, and keep their text', () => {
+test('both formats give the same sources, and keep their text', async () => {
   const word = fc.stringMatching(/^[a-z][a-z.-]{0,8}$/);
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.tuple(word, word, word)), (rows) => {
       const lines = rows.map(([host, suite, name]) => `deb [arch=amd64]\thttp://${host}/ ${suite} main ${name} # a`);
       const stanzas = rows.map(

@@ -30,7 +30,11 @@ test.each(ansibleVersions)(
   async (version) => {
     const isNative = selectRules(version) === '2.19';
     const supportedVars = [...vars, ...(isNative ? nativeVars : [])];
-    const values = [...supportedVars, ...edgeVars, ...fc.sample(expression, { seed: seed + 1, numRuns }).map(printed)];
+    const values = [
+      ...supportedVars,
+      ...edgeVars,
+      ...(await fc.sample(expression, { seed: seed + 1, numRuns })).map(printed),
+    ];
     // The list shows the type of the value.
     const readers = values.map(
       (value, i) => `{{ [var${i} | default('undefined')] }}{% raw %} from ${value}{% endraw %}`,
@@ -47,8 +51,8 @@ test.each(ansibleVersions)(
       refused: refusals,
       facts: facts.map((name) => `{{ [ansible_${name}, ansible_facts.${name}] }}`),
       generated: [
-        ...[expression, serialization, regexCall].flatMap(sample).map(printed),
-        ...sample(whitespaceTemplate),
+        ...(await Promise.all([expression, serialization, regexCall].map(sample))).flat().map(printed),
+        ...(await sample(whitespaceTemplate)),
         ...edgeTemplates,
         ...(isNative ? olderTemplates : nativeTemplates),
         ...readers.slice(supportedVars.length),

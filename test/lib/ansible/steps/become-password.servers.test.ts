@@ -44,7 +44,9 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
       unless: sh`grep -q role ${join(out, 'log')}`,
       run: sh`echo "h1 role $(id -un)" >>${join(out, 'log')}`,
     });
-    const role = tasks('role', async ({ ensure }) => void (await ensure(logUser)));
+    const role = tasks('role', async ({ ensure }) => {
+      await ensure(logUser);
+    });
     const { errors } = await run(
       [ansiblePlaybook('site.yml'), role],
       ['--limit', 'h1', '-e', `@${join(folder, 'vault.yml')}`],

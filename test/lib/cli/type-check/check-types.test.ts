@@ -170,6 +170,18 @@ test.each<[string, string, Record<string, string>]>([
       }),
     },
   ],
+  [
+    'the class fields of an older target',
+    'class A { port: unknown = 1 } export class B extends A { port: number | undefined }',
+    { 'tsconfig.json': withOptions({ target: 'es2020' }) },
+  ],
+  ...['preserve', 'react', 'react-native', 'react-jsx', 'react-jsxdev'].map(
+    (jsx): [string, string, Record<string, string>] => [
+      `jsx: ${jsx}`,
+      '',
+      { 'tsconfig.json': withOptions({ jsx, moduleDetection: 'force' }) },
+    ],
+  ),
   ['errors in unrelated declarations', 'stage;', { 'a.test.ts': globalStage + wrong, 'b.d.ts': 'interface {{' }],
   [
     'a register.ts that is not included',

@@ -20,7 +20,7 @@ const round = fc.record({
 
 test('after random edits and runs, a complete run names what is on the host minus what is declared', async () => {
   let named = 0;
-  const property = fc.asyncProperty(fc.array(round, { minLength: 5, maxLength: 5 }), async (rounds) => {
+  const property = fc.property(fc.array(round, { minLength: 5, maxLength: 5 }), async (rounds) => {
     const [{ file, path }, run] = [await createMachine(), await createProject()];
     const declared: { id: number; book: string; role: string }[] = [];
     let count = 0;
@@ -61,7 +61,9 @@ test('after random edits and runs, a complete run names what is on the host minu
         abort: () =>
           run(build(target.book), {
             signal: stop.signal,
-            onEvent: ({ type }) => void (type === 'role-end' && stop.abort()),
+            onEvent: ({ type }) => {
+              if (type === 'role-end') stop.abort();
+            },
           }),
       };
       if (mode === 'complete') {

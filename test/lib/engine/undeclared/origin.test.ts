@@ -85,7 +85,12 @@ test('the origin survives a run that ends before it can save its record', async 
   writeFileSync(path('old'), 'by hand');
   const steps = [role('app', own('new'), own('old')), role('later', own('later'))];
   const stop = new AbortController();
-  await run(steps, { signal: stop.signal, onEvent: ({ type }) => void (type === 'role-end' && stop.abort()) });
+  await run(steps, {
+    signal: stop.signal,
+    onEvent: ({ type }) => {
+      if (type === 'role-end') stop.abort();
+    },
+  });
   writeFileSync(path('later'), 'by hand');
   await run(steps);
   expect(verdicts(await run(empty))).toEqual({ new: 'code', old: found, later: found });

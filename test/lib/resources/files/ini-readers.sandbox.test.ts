@@ -50,9 +50,9 @@ const linesLikeKeys = ['  k = 1\n', '  B=2\n', '  c: 3\n', '  [1]\n'];
 it.each<[string, string, Partial<IniOptions>, string[]]>([
   ['a file that it recognizes', '/srv/tox.ini', {}, ['K', 'Blocked', 'admins']],
   ['another file with continuation', '/srv/app.ini', { continuation: 'indent' }, ['k', 'blocked', 'admins']],
-])('configparser sees exactly the change that ini makes to %s', (_, path, options, keys) => {
+])('configparser sees exactly the change that ini makes to %s', async (_, path, options, keys) => {
   const file = pythonFile(keys, [...furtherLines, ...linesLikeKeys]);
-  const cases = fc.sample(fc.tuple(file, changes), { numRuns: 500, seed }).map(([before, values]) => {
+  const cases = (await fc.sample(fc.tuple(file, changes), { numRuns: 500, seed })).map(([before, values]) => {
     const resource = ini(path, { section: 's', values, ...options });
     const edited = editText(resource, before);
     expect(editText(resource, edited.after)).toEqual({ after: edited.after, notes: [] });

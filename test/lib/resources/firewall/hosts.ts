@@ -40,7 +40,9 @@ ufw allow 22/tcp; ufw --force enable`);
 /** A machine with a running firewalld, whose default zone has the service `ssh`. */
 export async function firewalldMachine(): Promise<Machine> {
   const host = await machineWithOwnNetwork();
-  onTestFinished(async () => void (await host.sh(sh`kill -KILL $(cat /run/test.pids) 2>/dev/null || :`)));
+  onTestFinished(async () => {
+    await host.sh(sh`kill -KILL $(cat /run/test.pids) 2>/dev/null || :`);
+  });
   await host.sh(sh`${connectOutside}
 mkdir /run/dbus
 dbus-daemon --system --nofork --nopidfile >/dev/null 2>&1 & echo $! >>/run/test.pids

@@ -9,7 +9,9 @@ vi.setConfig({ testTimeout: 300_000 });
 
 /** Returns the notes and the error. */
 async function run(host: Machine, resources: Ensurable, check = false) {
-  const step = tasks('firewall', async ({ ensure }) => void (await ensure(resources)));
+  const step = tasks('firewall', async ({ ensure }) => {
+    await ensure(resources);
+  });
   const events = await runLocalPlay(step, 1, () => host.environment, check);
   return events.flatMap((event) => {
     if (event.type === 'note') return [event.text];

@@ -17,7 +17,9 @@ import { client, firewalldMachine, reachable, server, ufwMachine } from './hosts
 vi.setConfig({ testTimeout: 300_000 });
 
 async function run(host: Machine, ...resources: Ensurable[]) {
-  const step = tasks('firewall', async ({ ensure }) => void (await ensure(resources)));
+  const step = tasks('firewall', async ({ ensure }) => {
+    await ensure(resources);
+  });
   const events = await runLocalPlay(step, 1, () => host.environment);
   return events.flatMap((event) => {
     if (event.type === 'note') return [event.id];

@@ -145,7 +145,9 @@ describe('onChange', () => {
   test('calls a function on the controller once for each change, and never under --check', async () => {
     const web = await sandboxHost();
     let calls = 0;
-    const notify = async () => void calls++;
+    const notify = async () => {
+      calls++;
+    };
     await web.run(aliases(notify), true);
     for (const content of ['a', 'a', 'b']) await web.run(aliases(notify, content));
     expect(calls).toBe(2);

@@ -88,7 +88,7 @@ test('a file has expired only when none of its keys can sign', () => {
   ]);
 });
 
-test('readKeys never throws on a damaged file, and never returns a wrong fingerprint for a truncated one', () => {
+test('readKeys never throws on a damaged file, and never returns a wrong fingerprint for a truncated one', async () => {
   const fingerprint = readKeys(binary)[0]?.fingerprint;
   const position = fc.nat(binary.length - 1);
   const property = fc.property(position, fc.nat(255), (offset, byte) => {
@@ -96,6 +96,6 @@ test('readKeys never throws on a damaged file, and never returns a wrong fingerp
     expect(() => describeExpiry(readKeys(damaged), now)).not.toThrow();
     expect(readKeys(binary.subarray(0, offset)).filter((key) => key.fingerprint !== fingerprint)).toEqual([]);
   });
-  fc.assert(property, { seed: 1, numRuns: 1000 });
+  await fc.assert(property, { seed: 1, numRuns: 1000 });
   for (const text of ['', '<html>', toArmored(binary).slice(0, -40)]) expect(readKeys(Buffer.from(text))).toEqual([]);
 });

@@ -79,9 +79,9 @@ describe.each(shells)("a role's record in %s", (shell) => {
   });
 });
 
-it('reads back any entries', () => {
+it('reads back any entries', async () => {
   const text = fc.oneof(fc.string({ unit: 'binary' }), fc.constant('\n\x1erecord /b.json\n'));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.record({ type: text, name: text, earlier: text })), (entries) => {
       const records = recordsProbe('roles').parse(Buffer.from(`\x1erecord /a.json\n${formatRecord(entries)}`));
       expect([...records]).toEqual([['a', { status: 'valid', entries, path: '/a.json' }]]);
@@ -90,10 +90,10 @@ it('reads back any entries', () => {
   );
 });
 
-it('reads the complete entries of a record that is cut anywhere', () => {
+it('reads the complete entries of a record that is cut anywhere', async () => {
   const text = fc.oneof(fc.string(), fc.constant('},{"type":"user","name":"a"}]'));
   const entries = fc.array(fc.record({ type: text, name: text }, { noNullPrototype: true }), { minLength: 1 });
-  fc.assert(
+  await fc.assert(
     fc.property(entries, fc.nat(), (all, position) => {
       const json = formatRecord(all).trimEnd();
       const length = position % json.length;

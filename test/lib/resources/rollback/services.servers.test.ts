@@ -41,7 +41,9 @@ function app(content: string, { action = 'restartOn', extra = '' } = {}) {
 
 async function run(boxes: Sandbox | readonly Sandbox[], resources: () => Ensurable, check = false) {
   const all = [boxes].flat();
-  const step = tasks('app', async ({ ensure }) => void (await ensure(resources())));
+  const step = tasks('app', async ({ ensure }) => {
+    await ensure(resources());
+  });
   const events = await runLocalPlay(step, all.length, (name) => all[Number(name.slice(3)) - 1].environment, check);
   return {
     errors: events.flatMap((event) => (event.type === 'host-failed' ? [event.error.message] : [])),

@@ -21,7 +21,10 @@ import { host } from '../../../../lib/testing/hosts.ts';
 import { fakeHosts } from '../../../../lib/testing/test-hosts.ts';
 
 const health = 'http://127.0.0.1:8080/health';
-const step = (resources: () => Ensurable) => tasks('shop', async ({ ensure }) => void (await ensure(resources())));
+const step = (resources: () => Ensurable) =>
+  tasks('shop', async ({ ensure }) => {
+    await ensure(resources());
+  });
 const described = (checks = {}) =>
   fakeHosts({
     hosts: [host('web1', '192.0.2.31')],

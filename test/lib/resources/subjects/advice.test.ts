@@ -52,10 +52,10 @@ it('says what stays in force after a removal', () => {
   ]);
 });
 
-it('the line of a file names that file, whatever its name', () => {
+it('the line of a file names that file, whatever its name', async () => {
   const odd = fc.constantFrom('\u202e', '\u2028', '\u009b', '\u001b[2J', '\r', '\\', "'", '"', '`', '${a}', '*/');
   const name = fc.array(fc.oneof(odd, fc.stringMatching(/^[ -.0-~]*$/))).map((parts) => `/srv/a${parts.join('')}b`);
-  fc.assert(
+  await fc.assert(
     fc.property(name, (path) => {
       expect(runInNewContext(`[${lineOf({ type: 'file', name: path, path })}\n]`, { absent: String })).toEqual([path]);
     }),
@@ -89,7 +89,7 @@ it.each([
   expect(isRemovalCall(code)).toBe(false);
 });
 
-it('accepts stored code with any literal arguments', () => {
+it('accepts stored code with any literal arguments', async () => {
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 2 },
@@ -98,7 +98,7 @@ it('accepts stored code with any literal arguments', () => {
       fc.dictionary(fc.constantFrom('a', 'b2', 'dropIn'), tie('value'), { noNullPrototype: true }),
     ),
   }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { maxLength: 3 }), (values) => {
       const texts = values.map((each) => inspect(each, { breakLength: Number.POSITIVE_INFINITY, compact: true }));
       expect(isRemovalCall(`siteAbsent(${texts.join(', ')})`)).toBe(true);
@@ -114,9 +114,9 @@ it.each(['dropDatabase("shop")', "database('shop', { state: 'absent' })", "pg.da
   },
 );
 
-it('stored code cannot leave its comment', () => {
+it('stored code cannot leave its comment', async () => {
   const lineBreak = fc.constantFrom('\n', '\r', '\u2028', '\u2029', '\u001b[1E', '\u0085', '*/');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(fc.oneof(lineBreak, fc.constant('run(),'), fc.string())), (parts) => {
       const line = lineOf({ type: 'site', name: 'a', removal: `run(),${parts.join('')}` });
       expect(line).toMatch(/^\/\/ [^\p{Cc}\u2028\u2029]*$/u);

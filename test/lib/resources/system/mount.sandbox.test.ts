@@ -70,7 +70,9 @@ it.each(shells)('names the files that a mount hides, also with --check, under %s
 
 it('mounts the new source of a FUSE file system, and names one that fstab already has', async () => {
   const host = await withFstab();
-  onTestFinished(async () => void (await host.sh(sh`umount /srv/m`)));
+  onTestFinished(async () => {
+    await host.sh(sh`umount /srv/m`);
+  });
   await host.sh(prepareSshfs);
   await host.ensure(mount('/srv/m', sshfs('/srv/a')));
   expect(await host.ensure(mount('/srv/m', sshfs('/srv/b')))).toEqual([
@@ -90,7 +92,9 @@ it('mounts the new source of a FUSE file system, and names one that fstab alread
 
 it('names the options that a remount cannot change', async () => {
   const host = await withFstab();
-  onTestFinished(async () => void (await host.sh(sh`umount /srv/fuse`)));
+  onTestFinished(async () => {
+    await host.sh(sh`umount /srv/fuse`);
+  });
   await host.ensure(mount('/srv/m', { ...tmpfs, options: ['size=1m', 'nodiratime', 'nofail'] }));
   expect(await host.notes(mount('/srv/m', tmpfs))).toEqual([expect.stringContaining('does not remove size;')]);
   expect(await host.sh(sh`findmnt -no OPTIONS /srv/m`)).toMatch(/^rw,relatime,size=1024k/);
@@ -110,7 +114,9 @@ it.each([
   [['users'], [], 'rw,relatime'],
 ])('clears the flags of a FUSE file system whose options change from %j to %j', async (before, after, flags) => {
   const host = await withFstab();
-  onTestFinished(async () => void (await host.sh(sh`umount /srv/m`)));
+  onTestFinished(async () => {
+    await host.sh(sh`umount /srv/m`);
+  });
   await host.sh(prepareSshfs);
   // With this type, mount.fuse(8) starts the program, and allows suid and dev by default.
   const share = (options: string[]) =>

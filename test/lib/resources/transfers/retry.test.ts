@@ -114,7 +114,7 @@ test('any Retry-After gives a pause within the limits', async () => {
     seconds.map((count) => [new Date(sent - count * 1000).toUTCString(), 0.2] as const),
     fc.constantFrom('', '0', '$(x)', '*', 'soon').map((text) => [text, 0.2] as const),
   );
-  const cases = fc.sample(values, { seed: 1, numRuns: 24 });
+  const cases = await fc.sample(values, { seed: 1, numRuns: 24 });
   const scripts = cases.map(([value]) => {
     const headers = `HTTP/2 429\r\ndate: ${new Date(sent).toUTCString()}\r\nretry-after: ${value}\r\n\r`;
     return sh`begin_transfer; await_retry "$(print_with_retry_after 'HTTP 429' ${headers} 2>&1)"`;

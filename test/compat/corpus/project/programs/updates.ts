@@ -10,7 +10,9 @@ const custom = <State>(path: string, probe: k.Probe<State | undefined>): k.Resou
   id: path,
   probe,
   diff: (found) => (found === undefined ? [{ path: 'create' }] : []),
-  apply: async (host) => void (await host.run(sh`echo created >${path}`)),
+  apply: async (host) => {
+    await host.run(sh`echo created >${path}`);
+  },
 });
 
 /** A user's resource that is made of the parts of a built-in one, without its evidence. */

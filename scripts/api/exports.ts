@@ -1,6 +1,14 @@
 import { join } from 'node:path';
 import { isParameterDeclaration, SyntaxKind } from 'typescript/ast';
-import { API, type Checker, SignatureKind, SymbolFlags, type Type, type Symbol as TypeSymbol } from 'typescript/sync';
+import {
+  API,
+  type Checker,
+  SignatureKind,
+  SymbolFlags,
+  type Type,
+  TypeFormatFlags,
+  type Symbol as TypeSymbol,
+} from 'typescript/sync';
 import { entryPoints, root } from './entry-points.ts';
 import type { Item } from './items.ts';
 
@@ -107,8 +115,17 @@ const isOurs = ({ declarations: [first] }: TypeSymbol): boolean =>
 const isInferred = ({ declarations: [first] }: TypeSymbol): boolean =>
   first?.kind === SyntaxKind.PropertyAssignment || first?.kind === SyntaxKind.ShorthandPropertyAssignment;
 
-/** The compiler abbreviates long types. */
-const textOf = (checker: Checker, type: Type | undefined): string =>
-  type === undefined
-    ? ''
-    : checker.typeToString(type).replaceAll(`import("${root}/`, 'import("./').replaceAll(/\s+/g, ' ');
+const maxFullLength = 400;
+const defaultFormat = TypeFormatFlags.AllowUniqueESSymbolType | TypeFormatFlags.UseAliasDefinedOutsideCurrentScope;
+
+/** The compiler abbreviates longer types, each of its versions in another way. */
+function textOf(checker: Checker, type: Type | undefined): string {
+  if (type === undefined) return '';
+  const print = (flags: TypeFormatFlags): string =>
+    checker
+      .typeToString(type, undefined, flags | defaultFormat)
+      .replaceAll(`import("${root}/`, 'import("./')
+      .replaceAll(/\s+/g, ' ');
+  const full = print(TypeFormatFlags.NoTruncation);
+  return full.length <= maxFullLength ? full : print(TypeFormatFlags.None);
+}

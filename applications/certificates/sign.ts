@@ -34,7 +34,8 @@ export async function createAuthority(name: string): Promise<CertificateAuthorit
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
   ]);
-  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
+  // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- a linked project may have @types/node 20
+  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()) };
 }
 
 /** Returns the certificate for a host's public key, in PEM format. */

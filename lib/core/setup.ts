@@ -1,11 +1,18 @@
 // Process-wide setup. This module must be imported before any zod schema is created.
 
 // A project that links to a clone compiles these sources with its own `lib`, which may be older.
-/// <reference lib="es2024" />
+/// <reference lib="es2024.promise" />
 
 import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { z } from 'zod';
+
+// npm only warns about `engines`, and an older Node would fail in the middle of a run.
+const minimumNode = '26.15';
+if (process.versions.node.localeCompare(minimumNode, 'en', { numeric: true }) < 0) {
+  writeSync(2, `konverge needs Node ${minimumNode} or later, but this is ${process.versions.node}\nfix: update Node\n`);
+  process.exit(3);
+}
 
 // A second copy of konverge would have its own list of secrets, and would print those of the first copy unmasked.
 const instanceKey = Symbol.for('konverge');

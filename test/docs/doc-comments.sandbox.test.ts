@@ -46,8 +46,8 @@ ${code}
 const compilerOptions = {
   strict: true,
   module: 'nodenext',
-  target: 'es2025',
-  lib: ['es2025', 'esnext.disposable'],
+  target: 'es2024',
+  lib: ['es2024', 'esnext.disposable'],
   types: ['node'],
   allowImportingTsExtensions: true,
   noEmit: true,

@@ -93,6 +93,20 @@ it('loading a second copy fails, because it could not redact the secrets of the 
   expect(stderr).toMatch(/konverge is loaded twice, from \S+ and from \S+/);
 });
 
+it.each([
+  ['20.20.2', 3],
+  ['26.9.0', 3],
+  ['26.15.0', 0],
+  ['26.100.0', 0],
+  ['27.0.0', 0],
+])('with the stub version %s of Node, the import exits with %i', (version, code) => {
+  const script = `Object.defineProperty(process.versions, 'node', { value: '${version}' }); await import('konverge');`;
+  const { status, stderr } = spawnSync(process.execPath, evalArguments(script), { cwd: root, encoding: 'utf8' });
+  const required = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')).engines.node.replace('>=', '');
+  const refusal = `konverge needs Node ${required} or later, but this is ${version}\nfix: update Node\n`;
+  expect({ status, stderr }).toEqual({ status: code, stderr: code === 0 ? '' : refusal });
+});
+
 it('the bundle ships with the licences of its packages', () => {
   expect(readFileSync(join(root, 'dist/LICENSES'), 'utf8')).toMatch(/^zod \d+\.\d+\.\d+\n\nMIT License/m);
 });

@@ -48,7 +48,7 @@ export function buildOptions(config: Tsconfig): Readonly<Record<string, unknown>
     // Whatever the project compiles its other code to, a playbook runs as an ES module on Node.
     module: options.module?.startsWith('node') === true ? options.module : 'preserve',
     customConditions: [...(options.customConditions ?? []), 'node'],
-    lib: options.lib && [...options.lib, 'es2025', 'esnext.disposable'],
+    lib: options.lib && [...options.lib, 'es2023', 'esnext.disposable'],
     paths: buildPaths(config),
     rootDirs: options.rootDirs?.map((path) => resolve(folder, path)),
     typeRoots: options.typeRoots?.map((path) => resolve(folder, path)),

@@ -131,15 +131,13 @@ it.each(ansibleVersions)(
         'inventory_file',
       ].map((name) => `{{ ${name} }}`),
     ];
-    const repositories = fc
-      .sample(repository, { seed, numRuns })
-      .map(([sources, vars]) =>
-        Object.fromEntries([
-          ['inventory/out.json', JSON.stringify({ all: { hosts: { last: null }, vars: { out } } })],
-          ...Object.entries(sources).map(([file, data]) => [file, formatSource(data, file)]),
-          ...Object.entries(vars).map(([file, names]) => [file, JSON.stringify(setAt(names, file))]),
-        ]),
-      );
+    const repositories = (await fc.sample(repository, { seed, numRuns })).map(([sources, vars]) =>
+      Object.fromEntries([
+        ['inventory/out.json', JSON.stringify({ all: { hosts: { last: null }, vars: { out } } })],
+        ...Object.entries(sources).map(([file, data]) => [file, formatSource(data, file)]),
+        ...Object.entries(vars).map(([file, names]) => [file, JSON.stringify(setAt(names, file))]),
+      ]),
+    );
     await expectSame(version, repositories, ['inventory', 'other/hosts']);
   },
 );

@@ -63,9 +63,9 @@ it.each<[string, string, Partial<IniOptions>, string[]]>([
     expect([before, values, read[2 * i + 1]]).toEqual([before, values, withChanges(read[2 * i] ?? {}, 's.', values)]);
 });
 
-it('in an unknown file, configparser sees exactly the change unless ini refuses it or gives a note', () => {
-  const cases = fc
-    .sample(fc.tuple(pythonFile(['k', 'blocked', 'admins'], furtherLines), changes), { numRuns: 500, seed })
+it('in an unknown file, configparser sees exactly the change unless ini refuses it or gives a note', async () => {
+  const inputs = fc.tuple(pythonFile(['k', 'blocked', 'admins'], furtherLines), changes);
+  const cases = (await fc.sample(inputs, { numRuns: 500, seed }))
     .map(([before, values]) => ({ before, values, ...editText(ini('/x', { section: 's', values }), before) }))
     .filter(({ refusal }) => refusal === undefined);
   const read = configparser(cases.flatMap(({ before, after }) => [before, after]));

@@ -51,7 +51,7 @@ function resumeNext(): void {
 }
 
 /**
- * Makes a flowing stream emit each `data` event in a separate event loop iteration. Otherwise all readable sockets are
+ * Makes a flowing stream emit its buffered data in a separate event loop iteration. Otherwise all readable sockets are
  * read in one iteration, and twenty handshakes block the loop together. The stream is corked during a read, so the
  * reply is sent as one packet.
  */
@@ -60,7 +60,8 @@ export function readCooperatively(stream: Duplex): void {
     stream.cork();
     // Runs after the promise callbacks that the read triggers.
     process.nextTick(() => stream.uncork());
-    stream.read();
+    // Each call returns one chunk, and no further `readable` event announces the others.
+    while (stream.read() !== null);
   };
   // A `readable` listener stops the stream from flowing; it then emits `data` on each read().
   stream.once('resume', () => stream.on('readable', () => void yieldToEventLoop().then(read)));

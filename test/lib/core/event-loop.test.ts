@@ -33,6 +33,17 @@ test('a stream delivers early data, data larger than its buffer, and its end', a
   expect(received).toBe(`first${parts.join('')}`);
 });
 
+test('a stream delivers all chunks that arrive before it is read', async () => {
+  const stream = new Duplex({ read: () => undefined });
+  const received: string[] = [];
+  readCooperatively(stream);
+  stream.on('data', (chunk: Buffer) => received.push(chunk.toString()));
+  await nextIteration();
+  for (const chunk of ['a', 'b', 'c']) stream.push(chunk);
+  for (let i = 0; i < 5; i++) await nextIteration();
+  expect(received.join('')).toBe('abc');
+});
+
 test('writes caused by one read are sent together, including those after a promise', async () => {
   const packets: string[] = [];
   const stream = new Duplex({

@@ -8,3 +8,5 @@ clearKnownSecrets();
 resetProcessRun();
 // Read by requireTier.
 process.env['KONVERGE_TEST_FILE'] = expect.getState().testPath;
+// vitest sets this for its coverage, which leaves out child processes. Those must start with konverge's cache, as for a user.
+delete process.env['NODE_DISABLE_COMPILE_CACHE'];

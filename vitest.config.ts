@@ -80,8 +80,7 @@ const test: TestUserConfig = {
   maxWorkers: availableParallelism() + 3,
   sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
-    provider: 'custom',
-    customProviderModule: 'test/support/coverage-module.ts',
+    provider: 'v8',
     include: ['{applications,lib,kube,compat,roles,cluster,commands}/**/*.ts'],
     // The pattern above also matches the folders of the same names in test and starter.
     exclude: ['test/**', 'starter/**'],

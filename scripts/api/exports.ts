@@ -116,16 +116,14 @@ const isInferred = ({ declarations: [first] }: TypeSymbol): boolean =>
   first?.kind === SyntaxKind.PropertyAssignment || first?.kind === SyntaxKind.ShorthandPropertyAssignment;
 
 const maxFullLength = 400;
-const defaultFormat = TypeFormatFlags.AllowUniqueESSymbolType | TypeFormatFlags.UseAliasDefinedOutsideCurrentScope;
+const defaultFormat: TypeFormatFlags =
+  TypeFormatFlags.AllowUniqueESSymbolType | TypeFormatFlags.UseAliasDefinedOutsideCurrentScope;
 
 /** The compiler abbreviates longer types, each of its versions in another way. */
 function textOf(checker: Checker, type: Type | undefined): string {
   if (type === undefined) return '';
   const print = (flags: TypeFormatFlags): string =>
-    checker
-      .typeToString(type, undefined, flags | defaultFormat)
-      .replaceAll(`import("${root}/`, 'import("./')
-      .replaceAll(/\s+/g, ' ');
-  const full = print(TypeFormatFlags.NoTruncation);
-  return full.length <= maxFullLength ? full : print(TypeFormatFlags.None);
+    checker.typeToString(type, undefined, flags).replaceAll(`import("${root}/`, 'import("./').replaceAll(/\s+/g, ' ');
+  const full = print(defaultFormat | TypeFormatFlags.NoTruncation);
+  return full.length <= maxFullLength ? full : print(defaultFormat);
 }

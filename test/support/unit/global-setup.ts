@@ -1,4 +1,4 @@
-import { chmodSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { chmodSync, chownSync, mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestProject } from 'vitest/node';
@@ -33,6 +33,14 @@ export function setup(project: TestProject): () => void {
   // With --update, the workers write snapshots into the checkout.
   const writesSnapshots = project.vitest.config.snapshotOptions.updateSnapshot === 'all';
   const user = process.getuid?.() === 0 && !writesSnapshots ? findOrdinaryUser(project.config.root) : undefined;
+  if (user !== undefined) allowCoverageFiles(project, user);
   project.provide('unitEnvironment', { path, home, user });
   return () => rmSync(folder, { recursive: true, force: true });
+}
+
+/** Each worker writes its coverage to a folder that vitest has created as root. */
+function allowCoverageFiles(project: TestProject, { uid, gid }: User): void {
+  const { enabled, reportsDirectory } = project.vitest.config.coverage;
+  if (!enabled) return;
+  for (const name of readdirSync(reportsDirectory)) chownSync(join(reportsDirectory, name), uid, gid);
 }

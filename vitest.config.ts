@@ -26,6 +26,8 @@ const sharedWorkers: TestUserConfig = {
   isolate: false,
   setupFiles,
   unstubEnvs: true,
+  // Otherwise the start of a test erases the calls that concurrent tests have recorded.
+  clearMocks: false,
   // Otherwise vitest wraps zod and yaml in a Proxy, which slows down each use of them.
   deps: { interopDefault: false },
   // Tests that spawn processes are slow on a busy machine.
@@ -37,6 +39,7 @@ const sharedWorkers: TestUserConfig = {
 
 /** Files run one at a time in alphabetical order, each on the state that the previous one left. */
 const onTheLab: TestUserConfig = {
+  clearMocks: false,
   fileParallelism: false,
   setupFiles: [collectScripts],
   sequence: { sequencer: AlphabeticalSequencer },

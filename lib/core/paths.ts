@@ -1,4 +1,5 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { type Dirent, existsSync, readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 /**
  * Reads a small file, or returns undefined if it cannot be read. Tuned for hundreds of files of which many are missing:
@@ -10,6 +11,13 @@ export function tryReadFile(path: string): Buffer | undefined {
   } catch {
     return undefined;
   }
+}
+
+/** Lists everything below a directory. Unlike Node's option `recursive`, it follows no links, which may form a cycle. */
+export function listEntriesBelow(directory: string): readonly Dirent[] {
+  return readdirSync(directory, { withFileTypes: true }).flatMap((entry) =>
+    entry.isDirectory() ? [entry, ...listEntriesBelow(join(directory, entry.name))] : [entry],
+  );
 }
 
 /** Uses a loop because the regular expression `/+$` takes quadratic time on a long run of inner slashes. */

@@ -1,8 +1,7 @@
 import { createHash } from 'node:crypto';
-import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { tryReadFile } from '../core/paths.ts';
+import { listEntriesBelow, tryReadFile } from '../core/paths.ts';
 import { hashFile, sourceDigests } from '../local/sources.ts';
 
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
@@ -73,7 +72,7 @@ function addFile(file: string, digests: Map<string, string>): void {
 
 function listFiles(directory: string): readonly string[] {
   try {
-    const entries = readdirSync(directory, { withFileTypes: true, recursive: true });
+    const entries = listEntriesBelow(directory);
     return entries.filter((entry) => entry.isFile()).map((entry) => join(entry.parentPath, entry.name));
   } catch {
     return [];

@@ -1,10 +1,11 @@
 // Splits the task files of a role into the text of each task, with its tags. It interprets nothing else.
 
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { type Document, isMap, isSeq, parseDocument } from 'yaml';
 import { readTextFile } from '../../core/input-file.ts';
 import { isPlainMap } from '../../core/objects.ts';
+import { listEntriesBelow } from '../../core/paths.ts';
 
 type Tags = readonly string[];
 
@@ -53,7 +54,7 @@ export const listTaskTags = ({ main, others }: RoleTasks): Tags => [
 /** Lists the files below a folder of the role that Ansible can read as YAML, as paths in the role. */
 export function listYamlFiles(role: string, folder: string): readonly string[] {
   if (!existsSync(join(role, folder))) return [];
-  return readdirSync(join(role, folder), { recursive: true, withFileTypes: true })
+  return listEntriesBelow(join(role, folder))
     .filter((entry) => !entry.isDirectory() && /^main$|\.(?:ya?ml|json)$/.test(entry.name))
     .map((entry) => relative(role, join(entry.parentPath, entry.name)))
     .toSorted();

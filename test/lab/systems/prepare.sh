@@ -8,6 +8,12 @@ for path in bin/busybox bin/getfacl bin/setfacl bin/getfattr bin/setfattr bin/gi
   [ -e "/usr/$path" ] || ln -s "/machine/usr/$path" "/usr/$path"
 done
 
+# Node needs this library, which a minimal system lacks.
+if ldd /machine/node | grep -q 'libatomic.*not found'; then
+  libc=$(ldd /machine/node | sed -n 's/.*libc\.so\.6 => \([^ ]*\).*/\1/p')
+  cp /machine/usr/lib/*-linux-gnu/libatomic.so.1 "$(dirname "$libc")"
+fi
+
 # The tests start `dash` where a real run starts `sh`.
 if [ "$(basename "$(readlink -f /bin/sh)")" != dash ]; then
   rm -f /usr/bin/dash

@@ -4,6 +4,7 @@ import {
   command,
   defineRole,
   download,
+  type FirewallRuleOptions,
   file,
   firewallRule,
   type HostEntry,
@@ -94,6 +95,19 @@ test('code for 0.20.3 compiles', () => {
   type Action = NonNullable<NonNullable<Parameters<typeof firewallRule>[1]>['action']>;
   const verbs: Record<Action, string> = { allow: 'opens', deny: 'closes', reject: 'closes' };
   void ((action: Action) => [verbs[action], firewallRule('22/tcp', { action })]);
+});
+
+test("a wrapper of firewallRule has its own field limit, as in 0.20, or reads the option's boolean, as in 0.21", () => {
+  interface OwnOptions extends FirewallRuleOptions {
+    readonly limit?: string;
+  }
+  void ((options: OwnOptions) => firewallRule('22/tcp', options));
+
+  const rules = [{ port: '22/tcp', from: '10.0.0.0/24', limit: 6 }];
+  void rules.map((rule) => firewallRule(rule.port, rule));
+
+  void (({ limit = false }: FirewallRuleOptions): boolean => limit);
+  void ((options: NonNullable<Parameters<typeof firewallRule>[1]>): boolean | undefined => options.limit);
 });
 
 test('mistakes are still errors', () => {

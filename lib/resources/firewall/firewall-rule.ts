@@ -44,8 +44,12 @@ export interface FirewallRuleAbsentOptions {
 export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
   /** `deny` drops packets, and `reject` answers them with an error. Both take precedence over `allow`, the default. */
   readonly action?: 'allow' | 'deny' | 'reject';
-  /** With `allow`, rejects a client from its sixth connection within 30 seconds. Only ufw has this. */
-  readonly limit?: boolean;
+  /**
+   * With `allow`, `true` rejects a client from its sixth connection within 30 seconds. Only ufw has this.
+   * No other value has an effect, and one such as `6` gets a note.
+   */
+  // oxlint-disable-next-line typescript/no-explicit-any -- programs both read it as a boolean and pass a `limit` of their own type
+  readonly limit?: any;
 }
 
 /**

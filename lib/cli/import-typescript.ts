@@ -1,26 +1,29 @@
 import { pathToFileURL } from 'node:url';
-import { getAtPath, getOrAdd } from '../core/objects.ts';
 
-const compiled = new Map<string, Promise<unknown>>();
+let hasLoader: Promise<boolean> | undefined;
 
-/** Imports a module, also in a program that a Node without TypeScript support has started. */
+/**
+ * Imports a module, also in a program that plain Node has started. Node's type stripping refuses ordinary TypeScript,
+ * such as an enum, and Node caches a module that has failed. So tsx is registered before the first attempt.
+ */
 export async function importTypeScript(file: string): Promise<unknown> {
   const url = pathToFileURL(file).href;
-  try {
-    return await import(url);
-  } catch (error) {
-    if (getAtPath(error, ['code']) !== 'ERR_UNKNOWN_FILE_EXTENSION') throw error;
-    return getOrAdd(compiled, url, () => importWithTsx(url));
-  }
-}
+  hasLoader ??= detectLoader();
+  if (await hasLoader) return import(url);
 
-/** tsx's `tsImport` would load a second copy of konverge, whose secrets this one does not know. */
-async function importWithTsx(url: string): Promise<unknown> {
+  // tsx's `tsImport` would load a second copy of konverge, whose secrets this one does not know.
   const unregister = (await import('tsx/esm/api')).register();
   try {
-    // Node remembers that the plain URL has failed.
-    return await import(`${url}?compiled`);
+    return await import(url);
   } finally {
     await unregister();
   }
+}
+
+/** Whether a loader such as tsx or vitest compiles the imports. Unlike Node, these find a file without its extension. */
+function detectLoader(): Promise<boolean> {
+  return import(new URL('./empty-module', import.meta.url).href).then(
+    () => true,
+    () => false,
+  );
 }

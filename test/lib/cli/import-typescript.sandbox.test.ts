@@ -22,11 +22,28 @@ export const inventory = defineInventory({ vars: groupVars('group_vars', z.stric
 });`,
 };
 
-test('a CommonJS program without tsx runs with a hosts.ts, and masks its secrets', async () => {
+async function runWithPlainNode(otherFiles = {}) {
   const cwd = await tempDir();
   for (const folder of ['group_vars', 'node_modules']) mkdirSync(join(cwd, folder));
   symlinkSync(root, join(cwd, 'node_modules/konverge'));
-  for (const [name, text] of Object.entries(files)) writeFileSync(join(cwd, name), text);
+  for (const [name, text] of Object.entries({ ...files, ...otherFiles })) writeFileSync(join(cwd, name), text);
   const env = { ...process.env, NODE_OPTIONS: '' };
-  expect(execFileSync(process.execPath, ['program.cjs'], { cwd, env, encoding: 'utf8' })).toBe('•••••\n'.repeat(3));
+  return execFileSync(process.execPath, ['program.cjs'], { cwd, env, encoding: 'utf8' });
+}
+
+const maskedNotes = '•••••\n'.repeat(3);
+
+test('a CommonJS program without tsx runs with a hosts.ts, and masks its secrets', async () => {
+  expect(await runWithPlainNode()).toBe(maskedNotes);
+});
+
+const values = "export type Text = string; export const value: Text = 'hunter2-hunter2';";
+
+test.each([
+  ['an enum', "enum Passwords { Admin = 'hunter2-hunter2' } export const password = Passwords.Admin;"],
+  ['a type among its imports', "import { Text, value } from './values.ts'; export const password: Text = value;"],
+  ['an import that ends in .js', "export { value as password } from './values.js';"],
+  ['an import without an extension', "export { value as password } from './values';"],
+])("a module of the inventory may have %s, which Node's type stripping refuses", async (_, source) => {
+  expect(await runWithPlainNode({ 'password.ts': source, 'values.ts': values })).toBe(maskedNotes);
 });

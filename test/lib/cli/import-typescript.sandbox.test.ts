@@ -37,13 +37,26 @@ test('a CommonJS program without tsx runs with a hosts.ts, and masks its secrets
   expect(await runWithPlainNode()).toBe(maskedNotes);
 });
 
-const values = "export type Text = string; export const value: Text = 'hunter2-hunter2';";
+const imported = {
+  'values.ts': "export type Text = string; export const value: Text = 'hunter2-hunter2';",
+  'data.json': '{ "password": "hunter2-hunter2" }',
+};
 
 test.each([
   ['an enum', "enum Passwords { Admin = 'hunter2-hunter2' } export const password = Passwords.Admin;"],
   ['a type among its imports', "import { Text, value } from './values.ts'; export const password: Text = value;"],
   ['an import that ends in .js', "export { value as password } from './values.js';"],
+  ['an import of JSON', "import data from './data.json'; export const { password } = data;"],
   ['an import without an extension', "export { value as password } from './values';"],
 ])("a module of the inventory may have %s, which Node's type stripping refuses", async (_, source) => {
-  expect(await runWithPlainNode({ 'password.ts': source, 'values.ts': values })).toBe(maskedNotes);
+  expect(await runWithPlainNode({ ...imported, 'password.ts': source })).toBe(maskedNotes);
+});
+
+test('the inventory may be in a package without a type, which tsx would take for CommonJS', async () => {
+  expect(await runWithPlainNode({ 'package.json': '{}' })).toBe(maskedNotes);
+});
+
+test('an import that is missing for tsx too is named', async () => {
+  const output = await runWithPlainNode({ 'password.ts': "export { password } from './missing.ts';" });
+  expect(output).toMatch(/hosts\.ts cannot be loaded: .*missing\.ts does not exist/);
 });

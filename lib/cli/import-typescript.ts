@@ -25,38 +25,57 @@ const codesWithoutCompiler: ReadonlySet<unknown> = new Set([
   'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX',
 ]);
 
-/** The import of a type without the keyword `type` is a SyntaxError without a code. */
-const mayLoadWithTsx = (error: unknown): boolean =>
-  error instanceof SyntaxError || codesWithoutCompiler.has(getAtPath(error, ['code']));
+function mayLoadWithTsx(error: unknown): boolean {
+  if (codesWithoutCompiler.has(getAtPath(error, ['code']))) return true;
 
-/** Node caches the modules of the failed attempt by their URL, so the second attempt needs other URLs. */
-const retryQuery = '?compiled';
+  // A decorator, or a type that is imported without `type`, gives no code. The module's own errors start elsewhere.
+  const firstFrame = error instanceof SyntaxError ? /^ +at .*/m.exec(error.stack ?? '')?.[0] : undefined;
+  return firstFrame?.includes('node:') === true;
+}
 
-function passOnRetryQuery<Context extends { parentURL?: string | undefined }, Resolved extends { url: string }>(
+/** tsx's `tsImport` would load a second copy of konverge, whose secrets this one does not know. */
+async function importWithTsx(url: string): Promise<unknown> {
+  const unregister = (await import('tsx/esm/api')).register();
+  try {
+    return await reimport(url, '?compiled', /\.m?ts$/);
+  } catch (error) {
+    if (!mayLoadWithTsx(error)) throw error;
+    // JavaScript modules come last, because the program may share them with the inventory.
+    return await reimport(url, '?compiled-with-js', /\.m?ts$|^(?!.*\/node_modules\/).*\.m?js$/);
+  } finally {
+    await unregister();
+  }
+}
+
+type ResolveHook = <Context extends { parentURL?: string | undefined }, Resolved extends { url: string }>(
   specifier: string,
   context: Context,
   nextResolve: (specifier: string, context: Context) => Resolved,
-): Resolved {
-  const resolved = nextResolve(specifier, context);
-  const needsQuery = context.parentURL?.endsWith(retryQuery) === true && /\.m?ts$/.test(resolved.url);
-  return needsQuery ? { ...resolved, url: `${resolved.url}${retryQuery}` } : resolved;
-}
+) => Resolved;
 
 /** A linked project may compile this file with @types/node 20, which lacks `registerHooks`. */
 interface ModuleWithHooks extends Pick<typeof Module, 'isBuiltin'> {
-  readonly registerHooks?: (hooks: { resolve: typeof passOnRetryQuery }) => { deregister(): void };
+  readonly registerHooks?: (hooks: { resolve: ResolveHook }) => { deregister(): void };
 }
 
 const nodeModule: ModuleWithHooks = Module;
 
-/** tsx's `tsImport` would load a second copy of konverge, whose secrets this one does not know. */
-async function importWithTsx(url: string): Promise<unknown> {
-  const unregisterTsx = (await import('tsx/esm/api')).register();
-  const hooks = nodeModule.registerHooks?.({ resolve: passOnRetryQuery });
+const konvergeFolder = new URL('../../', import.meta.url).href;
+
+/** Node caches the modules of a failed import by their URL, so this adds a query to it, and to the imports that match. */
+async function reimport(url: string, query: string, pattern: RegExp): Promise<unknown> {
+  const hooks = nodeModule.registerHooks?.({
+    resolve(specifier, context, nextResolve) {
+      const resolved = nextResolve(specifier, context);
+      const isSelected = pattern.test(resolved.url) && !resolved.url.startsWith(konvergeFolder);
+      const needsQuery = isSelected && context.parentURL?.endsWith(query) === true;
+      return needsQuery ? { ...resolved, url: `${resolved.url}${query}` } : resolved;
+    },
+  });
+
   try {
-    return await import(`${url}${retryQuery}`);
+    return await import(`${url}${query}`);
   } finally {
     hooks?.deregister();
-    await unregisterTsx();
   }
 }

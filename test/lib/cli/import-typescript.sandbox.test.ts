@@ -39,12 +39,16 @@ test('a CommonJS program without tsx runs with a hosts.ts, and masks its secrets
 
 const imported = {
   'values.ts': "export type Text = string; export const value: Text = 'hunter2-hunter2';",
+  'typed.ts': "import { Text, value } from './values.ts'; export const password: Text = value;",
+  'between.js': "export * from './typed.ts';",
   'data.json': '{ "password": "hunter2-hunter2" }',
 };
 
 test.each([
   ['an enum', "enum Passwords { Admin = 'hunter2-hunter2' } export const password = Passwords.Admin;"],
   ['a type among its imports', "import { Text, value } from './values.ts'; export const password: Text = value;"],
+  ['a JavaScript import that leads to such a module', "export * from './between.js';"],
+  ['a decorator', "@((each) => each) class Store {} export const password = 'hunter2-hunter2';"],
   ['an import that ends in .js', "export { value as password } from './values.js';"],
   ['an import of JSON', "import data from './data.json'; export const { password } = data;"],
   ['an import without an extension', "export { value as password } from './values';"],
@@ -59,4 +63,20 @@ test('the inventory may be in a package without a type, which tsx would take for
 test('an import that is missing for tsx too is named', async () => {
   const output = await runWithPlainNode({ 'password.ts': "export { password } from './missing.ts';" });
   expect(output).toMatch(/hosts\.ts cannot be loaded: .*missing\.ts does not exist/);
+});
+
+test('the inventory shares a JavaScript module with the program, also if tsx compiles it', async () => {
+  const output = await runWithPlainNode({
+    'shared.js': "console.log('evaluated');",
+    'password.ts': "import './shared.js'; enum Unused {} export const password = 'hunter2-hunter2';",
+    'program.cjs': `import('./shared.js').then(() => { ${files['program.cjs']} });`,
+  });
+  expect(output).toBe(`evaluated\n${maskedNotes}`);
+});
+
+test('an inventory that throws a SyntaxError is evaluated once', async () => {
+  const output = await runWithPlainNode({
+    'password.ts': "console.log('evaluated'); export const password = JSON.parse('{');",
+  });
+  expect(output).toMatch(/^evaluated\n(.*hosts\.ts cannot be loaded: .*JSON.*\n){3}$/);
 });

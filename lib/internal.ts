@@ -9,6 +9,7 @@ export {
   refusedForFindings,
   timedOut,
 } from './core/errors.ts';
+export { fault, refuseFault, reportFault } from './core/faults.ts';
 export { withBothFixNames } from './core/fix-option.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
@@ -32,7 +33,6 @@ export {
   urlHost,
 } from './core/ip.ts';
 export { memoize, memoizeWeakly } from './core/memoize.ts';
-export { isRefused, refuseMistake, reportMistake } from './core/mistakes.ts';
 export {
   deepMerge,
   getAtPath,
@@ -92,7 +92,7 @@ export { mirroredDownload, programDownload } from './resources/files/download.ts
 export { isPublicMode } from './resources/files/privacy.ts';
 export { noStagedFiles } from './resources/files/staged-downloads.ts';
 export type { StartCommand } from './resources/files/start-check.ts';
-export { hasHeader, takeoverAtLevel } from './resources/files/takeover.ts';
+export { hasHeader } from './resources/files/takeover.ts';
 export { findingsOf, withFindings } from './resources/findings.ts';
 export { defaultZone, firewalldIsStarted } from './resources/firewall/programs.ts';
 export { backupDir, discardBackups, restoreFiles } from './resources/handlers/rollback.ts';

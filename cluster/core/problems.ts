@@ -8,11 +8,8 @@ export const error = (message: string, fix: string): Problem => ({ message, fix,
 /** A value that may work, or that has no effect. */
 export const note = (message: string, fix: string): Problem => ({ message, fix, severity: 'note', path: [] });
 
-/** A value that is wrong for most users. The kinds of strict level 3 are a note below that level. */
-export const mistake = (id: string, message: string, fix: string): Problem => ({
-  ...note(message, fix),
-  mistake: { id, level: 3 },
-});
+/** A value that is wrong for most users. It refuses the run, unless the project accepts the id. */
+export const fault = (faultId: string, message: string, fix: string): Problem => ({ ...note(message, fix), faultId });
 
 /** Returns the problems that were found, if any, with `path` in front of their own. */
 export const at = (path: Path, found: Problem | readonly Problem[] | false | undefined): readonly Problem[] =>

@@ -2,14 +2,16 @@
 // `prepareRelease`.
 
 import type { z } from 'zod';
-import { type AnyResource, type Artifact, type Context, type Script, sh, sourceFor } from '../../lib/index.ts';
 import {
-  type ArchiveOptions,
-  archiveReceipts,
-  programArchive,
-  programDownload,
-  takeoverAtLevel,
-} from '../../lib/internal.ts';
+  type AnyResource,
+  type Artifact,
+  type Context,
+  type Script,
+  sh,
+  sourceFor,
+  takeover,
+} from '../../lib/index.ts';
+import { type ArchiveOptions, archiveReceipts, programArchive, programDownload } from '../../lib/internal.ts';
 import { showingSetting } from '../host/replacement.ts';
 import { describeBundled } from './bundle-index.ts';
 import { type CatalogueOptions, fromCatalogue, resolveSource, resolveVersion } from './defaults.ts';
@@ -78,8 +80,6 @@ interface CommonOptions {
   readonly name: RoleName;
   /** Exits 0 if konverge has installed the role. Default: the host has the receipt of its archive. */
   readonly isOwn?: Script;
-  /** The strict level from which the role refuses to replace files that konverge did not write. Default: 2. */
-  readonly takeoverLevel?: 2 | 3;
 }
 
 /** The download is the program itself. */
@@ -128,7 +128,7 @@ export async function prepareRelease<Vars extends ReleaseVars & ToolVars>(
   given: Vars,
   options: ProgramOptions | MemberOptions<Vars>,
 ): Promise<Release<Vars>> {
-  const { name, isOwn = hasReceipt(name), takeoverLevel = 2 } = options;
+  const { name, isOwn = hasReceipt(name) } = options;
   const vars = await chooseRelease(name, context, given);
 
   const download = sourceFor(context.facts, components[name].releases[0], vars.source ?? {});
@@ -141,7 +141,7 @@ export async function prepareRelease<Vars extends ReleaseVars & ToolVars>(
     vars,
     programs,
     install: ({ takeoverOf = [], beforePrograms = [] } = {}) => [
-      takeoverAtLevel(takeoverLevel, name, { of: [programs, ...takeoverOf], allow: vars.takeOver, isOwn }),
+      takeover(name, { of: [programs, ...takeoverOf], allow: vars.takeOver, isOwn }),
       ...downloadTools(vars),
       ...beforePrograms,
       programs,

@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type Resource, type Script, sh } from '../../lib/index.ts';
 
 export const takeOverShape = {
-  /** Replaces files that konverge did not write, and keeps copies. A strict project refuses that otherwise. */
+  /** Replaces files that konverge did not write, and keeps copies. Without it, such a file refuses the host. */
   takeOver: z
     .boolean()
     .optional()

@@ -37,7 +37,7 @@ export function createCommandLineRules(
     const message =
       "has an unquoted value or key, such as yes or 0644, that Ansible and konverge's roles read differently";
     const fix = 'quote it, or write true, false or a decimal number';
-    notes.push({ origin: tree.origin, path: [name], message, fix, isMistake: true });
+    notes.push({ origin: tree.origin, path: [name], message, fix, isFault: true });
     return tree;
   };
   /** Text that is no valid expression for Ansible either may be meant for another program. */
@@ -50,7 +50,7 @@ export function createCommandLineRules(
       path: [name],
       message: `is used as text, because it ${message}`,
       fix,
-      isMistake: true,
+      isFault: true,
     });
     return leaf;
   };

@@ -136,7 +136,7 @@ function describeDifference(
   play: Play,
   playbook: string,
   { folder, playbookFolder, playbooks = [] }: AnsibleRepository,
-): Pick<LocatedNote, 'message' | 'fix' | 'isMistake'> {
+): Pick<LocatedNote, 'message' | 'fix' | 'isFault'> {
   const message = `has another value in the play at ${formatOrigin(play.origin)} than in konverge's roles`;
   const options = [
     ...(playbooks.includes(playbook) ? [] : [`playbook: '${relative(folder, playbook)}'`]),
@@ -147,11 +147,11 @@ function describeDifference(
     return {
       message,
       fix: fix ?? 'give it one value in all plays of the host, or remove it from the schema and pass it to the role',
-      isMistake: true,
+      isFault: true,
     };
   // Plays may log in differently on purpose, but another address or port may be another machine.
-  const isMistake = fix !== undefined && /_(?:host|port)$/.test(name);
-  return { message, fix: fix ?? 'set the value that the roles need in the inventory', ...(isMistake && { isMistake }) };
+  const isFault = fix !== undefined && /_(?:host|port)$/.test(name);
+  return { message, fix: fix ?? 'set the value that the roles need in the inventory', ...(isFault && { isFault }) };
 }
 
 /** konverge merges a map of `-e` into that of the inventory, and Ansible replaces it. */
@@ -166,7 +166,7 @@ export function findMergedOverrides({ inventory, overrides, selectDeclared }: Co
       .filter(([name, tree]) => declared.includes(name) && countNodes(merged.get(name) ?? tree) > countNodes(tree))
       .map(
         ([name, { origin }]) =>
-          ({ origin, path: [name], host, message, fix: 'pass the whole map', isMistake: true }) as const,
+          ({ origin, path: [name], host, message, fix: 'pass the whole map', isFault: true }) as const,
       );
   });
 }

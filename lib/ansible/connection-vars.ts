@@ -135,7 +135,7 @@ function findHiddenAlias(setting: Setting, winner: string, vars: Vars): readonly
   if (name === undefined || tree?.kind !== 'leaf' || used?.kind !== 'leaf') return [];
   if (tree.value === null || revealAll(tree.value) === revealAll(used.value)) return [];
   const message = `is ignored, as in Ansible, because its alias ${winner} is set at ${formatOrigin(used.origin)}`;
-  return [{ origin: tree.origin, path: [name], message, fix: 'use the same name in both places', isMistake: true }];
+  return [{ origin: tree.origin, path: [name], message, fix: 'use the same name in both places', isFault: true }];
 }
 
 const passwordFiles: Partial<Readonly<Record<Setting, ConfigKey>>> = {

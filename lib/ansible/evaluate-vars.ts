@@ -44,7 +44,7 @@ export function createEvaluator(sources: EvaluationSources, overrides?: MapTree,
     // People write a comment as `{# text #}`. Without the space, the characters are more likely part of a password.
     const isComment = isRepository || /\{#-?\s/.test(text);
     const note = isComment ? removedComment : keptComment;
-    if (!isRepository) inventory.notes.push({ origin, path: [], ...note, isMistake: true });
+    if (!isRepository) inventory.notes.push({ origin, path: [], ...note, isFault: true });
     return isComment;
   };
   const evaluateWith = (leaf: LeafTree, host: string, fallback: Fallback): VarTree => {
@@ -78,7 +78,7 @@ function withSchemaDefaults(
   if (!hasSameValue(result, withDefaults)) {
     const message = `treats ${name} as undefined, although konverge's roles get the default of its schema`;
     const fix = `set ${name} in group_vars, or remove the expression's own default`;
-    inventory.notes.push({ origin: result.origin, path: [], message, fix, isMistake: true });
+    inventory.notes.push({ origin: result.origin, path: [], message, fix, isFault: true });
   }
   return result;
 }

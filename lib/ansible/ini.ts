@@ -168,11 +168,11 @@ function parseValue(name: string, text: string, origin: Origin, { inventory, env
   return value;
 }
 
-/** The value stays as earlier releases read it. The message does not quote it, because it may be a password. */
+/** The message does not quote it, because it may be a password. */
 const misreadLiteral = {
   message: 'has another value in Ansible, which reads it as a Python literal if it can, and otherwise as text',
   fix: "write it as 1000, 0.5, 'text' without escapes or ['a', 'b'], or move it to a YAML file in group_vars or host_vars",
-  mistake: { id: 'ini-literal', level: 3 },
+  faultId: 'ini-literal',
 } as const;
 
 /**

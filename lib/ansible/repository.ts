@@ -5,7 +5,7 @@ import { memoize } from '../core/memoize.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
 import { omitVars } from '../inventory/group-schemas.ts';
-import { formatProblems, reportMistakes } from '../inventory/problems.ts';
+import { formatProblems, reportFaults } from '../inventory/problems.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventorySource, VarsSource } from '../inventory/types.ts';
 import { type Comparison, comparePlays, findMergedOverrides } from './compare-plays.ts';
@@ -97,7 +97,7 @@ function withPlaybookChecks(
       ...(playbooks.includes(playbook) ? [] : comparePlays(playbook, comparison)),
     ];
     const hostCount = Object.keys(reading.hosts).length;
-    for (const text of formatProblems(reportMistakes(notes, hostCount), hostCount)) warn(text.trim(), 'inventory');
+    for (const text of formatProblems(reportFaults(notes, hostCount), hostCount)) warn(text.trim(), 'inventory');
   };
   const notes: InventorySource['notes'] = (loaded) => [
     ...source.notes(loaded),

@@ -53,7 +53,7 @@ export function asAnsibleValue(
     const isDeclared = keysAt(context.schema, path)?.includes(key) === true;
     const note = { origin, path: [...path, key], message: `Ansible reads this key as ${name}`, fix: 'quote it' };
     const renamed = { message: `this key is read as ${name}, as in Ansible`, fix: `quote it, or write ${name}` };
-    context.notes.push(isDeclared ? note : { ...note, ...renamed, isMistake: true });
+    context.notes.push(isDeclared ? note : { ...note, ...renamed, isFault: true });
     return isDeclared ? key : name;
   };
   const entries = new Map<string, VarTree>();

@@ -32,6 +32,7 @@ import {
   validateKnownVars,
   validateWithFacts,
 } from './ansible-facts.ts';
+import { checkProject, formatFault } from './check-project.ts';
 import type { PlaybookWithFlags } from './custom-flags.ts';
 import { buildPlays } from './empty-groups.ts';
 import type { Flags } from './flags.ts';
@@ -51,7 +52,6 @@ import { findProjectRoot, isPackaged } from './program.ts';
 import { requireConfirmation } from './prompts.ts';
 import { createFileViews, runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
-import { checkProject, formatMistake } from './strict.ts';
 
 export interface RunRequest<G extends string, V> {
   readonly definition: PlaybookWithFlags<G, V>;
@@ -117,10 +117,12 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
 
   const inventory = inventoryModuleOf(flags, program);
   const modules = [...(isPackaged(program) ? [] : [program]), ...(flags.given === undefined ? [inventory] : [])];
-  const project = { start: request.project ?? dirname(inventory), modules, strict: flags.strict };
+  // `--validate` has nothing to go on with.
+  const isStrict = flags.isStrict || flags.validate;
+  const project = { start: request.project ?? dirname(inventory), modules, isStrict };
   const validated = await checkProject(project, validate);
   const readerNotes = flags.validate ? await findReaderNotes(findProjectRoot(project.start)) : [];
-  for (const note of readerNotes) warn(formatMistake(note), 'secret-readers');
+  for (const note of readerNotes) warn(formatFault(note), 'secret-readers');
   return runSelection(definition, validated);
 }
 

@@ -13,7 +13,7 @@ export interface Flags extends HostFlags {
   readonly resume: boolean;
   readonly step: boolean;
   /** Overrides the project's setting. */
-  readonly strict: boolean | undefined;
+  readonly isStrict: boolean;
   readonly out: string | undefined;
   readonly plan: string | undefined;
   readonly showVars: string | undefined;
@@ -67,8 +67,8 @@ export const playbookFlagGroups = {
     },
     resume: { type: 'boolean', about: 'continue the last interrupted run' },
     step: { type: 'boolean', about: 'prompt before each role' },
-    strict: { type: 'boolean', about: 'refuse type errors and other probable mistakes' },
-    'no-strict': { type: 'boolean', about: 'report them as notes, also in a strict project' },
+    strict: { type: 'boolean', about: 'stop at a fault (the default)' },
+    'no-strict': { type: 'boolean', about: 'go on despite faults, and fail at the end' },
   },
   'Inspection (contacts no host)': {
     validate: { type: 'boolean', about: 'check types, vars, roles and templates for every host' },
@@ -123,7 +123,7 @@ export function parseFlags(args: readonly string[], customFlags: FlagSpecs = {})
     startAt: values['start-at'],
     resume: values.resume ?? false,
     step: values.step ?? false,
-    strict: parseStrictness(isSet('strict'), isSet('no-strict')),
+    isStrict: parseStrictness(isSet('strict'), isSet('no-strict')),
     out: values.out,
     plan: values.plan,
     showVars: values['show-vars'],
@@ -152,9 +152,9 @@ function parseTags(flag: string, values: readonly string[] | undefined): readonl
   throw badInput(`${flag} '${values.join(' ')}' contains no tag`, { fix: `use, for example, ${flag} chrony,haproxy` });
 }
 
-function parseStrictness(strict: boolean, lenient: boolean): boolean | undefined {
+function parseStrictness(strict: boolean, lenient: boolean): boolean {
   if (strict && lenient) throw badInput('--strict cannot be combined with --no-strict', { fix: 'use one of them' });
-  return strict || lenient ? strict : undefined;
+  return !lenient;
 }
 
 function refuseConflictingModes(flags: Flags): void {

@@ -3,12 +3,12 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { basename, dirname, relative } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { badInput } from '../core/errors.ts';
-import { isRefused, type Mistake } from '../core/mistakes.ts';
+import { asKonvergeError, badInput } from '../core/errors.ts';
+import { failsNow, fault } from '../core/faults.ts';
 import { warn } from '../core/warning.ts';
 import { findSkippedMain, listUnusedDefinitions } from '../play/unused-playbooks.ts';
+import { applyProjectSettings, formatFault, refusalOf } from './check-project.ts';
 import { printFailure } from './program.ts';
-import { applyProjectSettings, formatMistake, refusalOf } from './strict.ts';
 
 /** A script may import a playbook for another purpose, and a test may define one and then be skipped. */
 function isPlaybookFile(file: string, definitions: readonly string[]): boolean {
@@ -22,35 +22,34 @@ function isPlaybookFile(file: string, definitions: readonly string[]): boolean {
 
 function reportMissingMain(exitCode: number): void {
   const definitions = listUnusedDefinitions();
-  const [, entry, ...args] = process.argv;
+  const [, entry] = process.argv;
   if (exitCode !== 0 || definitions.length === 0 || entry === undefined || !existsSync(entry)) return;
   const file = realpathSync(entry);
   if (!isPlaybookFile(file, definitions)) return;
-  const mistake: Mistake = {
-    id: 'missing-main',
-    level: 1,
+  const missing = fault('missing-main', {
     at: relative('.', file),
     message: 'never calls main, so nothing has run',
     fix: 'end the file with await main(import.meta, PLAYBOOK)',
-  };
-  const hasFlag = args.includes('--strict') || args.includes('--no-strict');
-  applyProjectSettings(dirname(file), hasFlag ? args.includes('--strict') : undefined);
-  if (isRefused(mistake))
-    process.exitCode = printFailure(refusalOf([mistake]).with({ fix: 'correct it and run again' }));
-  else warn(formatMistake(mistake), mistake.id);
+  });
+  applyProjectSettings(dirname(file));
+  if (failsNow(missing)) throw refusalOf([missing]);
 }
 
 /** If the process has used no playbook in another way, it was probably meant to run this one. */
 function reportSkippedMain(file: string, isUsed: boolean): void {
   const message = `main has run nothing, because ${relative('.', file)} may be a bundle that only imports the playbook`;
   const fix = 'keep playbooks out of the bundle; in a playbook, make main the last statement, or move it to playbooks/';
-  applyProjectSettings(dirname(file), false);
-  if (isUsed) warn(formatMistake({ message, fix }), 'bundled-playbook');
-  else process.exitCode = printFailure(badInput(message, { fix }));
+  applyProjectSettings(dirname(file));
+  if (!isUsed) throw badInput(message, { fix });
+  warn(formatFault({ message, fix }), 'bundled-playbook');
 }
 
 process.once('beforeExit', (exitCode) => {
   const skipped = findSkippedMain();
-  if (skipped === undefined) reportMissingMain(exitCode);
-  else reportSkippedMain(skipped.file, skipped.isUsed);
+  try {
+    if (skipped === undefined) reportMissingMain(exitCode);
+    else reportSkippedMain(skipped.file, skipped.isUsed);
+  } catch (error) {
+    process.exitCode = printFailure(asKonvergeError(error));
+  }
 });

@@ -4,7 +4,6 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { newestStrictLevel } from '../core/mistakes.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
 import { findUpwards } from './program.ts';
 
@@ -34,7 +33,7 @@ export interface ProjectManifest {
 
 /**
  * Adds the missing entries to a project's package.json, and keeps its values, key order and indentation.
- * `root` is the directory of the running konverge package. A new project is strict, and has an id. @throws BadInput
+ * `root` is the directory of the running konverge package. A new project gets a unique id. @throws BadInput
  */
 export function buildProjectManifest(folder: string, root: string): ProjectManifest {
   const path = join(folder, 'package.json');
@@ -59,7 +58,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   const manifest = {
     ...existing,
     type: 'module',
-    ...(isNew && { konverge: { strict: newestStrictLevel, id: `${name}-${randomBytes(4).toString('hex')}` } }),
+    ...(isNew && { konverge: { id: `${name}-${randomBytes(4).toString('hex')}` } }),
     ...(missing.includes('konverge') && {
       dependencies: { ...existing.dependencies, konverge: resolveDependencySpec(root, folder) },
     }),
@@ -67,11 +66,7 @@ export function buildProjectManifest(folder: string, root: string): ProjectManif
   };
   return {
     text: `${JSON.stringify(manifest, undefined, /^[ \t]+(?=")/m.exec(text)?.[0] ?? 2)}\n`,
-    added: [
-      ...(existing.type === 'module' ? [] : ['"type": "module"']),
-      ...(isNew ? ['konverge.strict', 'konverge.id'] : []),
-      ...missing,
-    ],
+    added: [...(existing.type === 'module' ? [] : ['"type": "module"']), ...(isNew ? ['konverge.id'] : []), ...missing],
     wasModule: enclosing[0]?.type === 'module',
     packages,
   };

@@ -1,68 +1,60 @@
-// Reads the field `konverge` of package.json. A mistake in one key never turns strictness off.
+// Reads the field `konverge` of package.json.
 
-import { dirname, join, relative } from 'node:path';
+import { basename, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
+import { badInput, type Diagnostic } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { type Mistake, newestStrictLevel } from '../core/mistakes.ts';
-import { getAtPath } from '../core/objects.ts';
 import type { ProjectSettings } from '../core/run.ts';
 import { decodeWholeText, requireText } from '../core/text.ts';
 import { findUpwards } from './program.ts';
 
 interface SettingsResult {
   readonly settings: ProjectSettings;
-  readonly invalid: readonly Mistake[];
   /** These are only notes, because a newer release may know the keys. */
-  readonly unknown: readonly Mistake[];
+  readonly unknown: readonly (Diagnostic & { readonly at: string })[];
 }
 
-const fieldSchema = z.record(z.string(), z.unknown()).default({});
-const strictSchema = z.union([z.boolean(), z.int().min(0)]).default(false);
-const idSchema = z.string().min(1).optional();
-const acceptSchema = z.array(z.string()).default([]);
+const manifestSchema = z.object({
+  name: z.string().min(1).optional().catch(undefined),
+  konverge: z
+    .looseObject(
+      {
+        id: z.string('konverge.id is not a name').min(1, 'konverge.id is not a name').optional(),
+        accept: z
+          .array(z.string('konverge.accept is not a list of ids'), 'konverge.accept is not a list of ids')
+          .optional(),
+      },
+      'the field konverge is not an object',
+    )
+    .default({}),
+});
 
-/** Invalid values of `strict` that do not ask for strictness. Any other stands for the newest level. */
-const meansOff: readonly unknown[] = [null, '', '0', 'false', 'no', 'off'];
+const fix = 'write "konverge": { "id": "NAME", "accept": ["ID"] }; each key is optional';
 
-/** Reads the nearest package.json at or above `start`. */
+/** Reads the nearest package.json at or above `start`. @throws BadInput if its settings are not valid */
 export function readProjectSettings(start: string): SettingsResult {
-  const folder = findUpwards(start, 'package.json');
-  if (folder === undefined) return { settings: { strictLevel: 0, accepted: [] }, invalid: [], unknown: [] };
-  const file = join(folder, 'package.json');
-  let text = '';
-  try {
-    text = requireText(file, readTextFile(file, decodeWholeText));
-    return parseSettings(file, fieldSchema.parse(getAtPath(JSON.parse(text), ['konverge'])));
-  } catch (error) {
-    const strictLevel = /"konverge"\s*:\s*(?:[[{][^}]*)?"strict"/.test(text) ? newestStrictLevel : 0;
-    const message = error instanceof z.ZodError ? 'the field konverge is not an object' : 'cannot be read as JSON';
-    return { settings: { strictLevel, accepted: [] }, invalid: [toMistake(file, message)], unknown: [] };
-  }
-}
+  const found = findUpwards(start, 'package.json');
+  const folder = found ?? resolve(start);
+  const at = relative('.', join(folder, 'package.json'));
+  const result = manifestSchema.safeParse(found === undefined ? {} : readManifest(at));
+  if (!result.success) throw badInput(`${at}: ${result.error.issues[0]?.message}`, { fix });
 
-function parseSettings(file: string, { strict, accept, id, ...others }: Record<string, unknown>): SettingsResult {
-  const level = strictSchema.safeParse(strict).data;
-  const accepted = acceptSchema.safeParse(accept).data;
-  const parsedId = idSchema.safeParse(id);
-  const identity = parsedId.data === undefined ? undefined : { id: parsedId.data, folder: dirname(file) };
-  const strictLevel = Number(level ?? (meansOff.includes(strict) ? 0 : newestStrictLevel));
+  const { id = result.data.name ?? basename(folder), accept = [], ...others } = result.data.konverge;
   return {
-    settings: { strictLevel, accepted: accepted ?? [], identity },
-    invalid: [
-      ...(level === undefined ? [toMistake(file, 'konverge.strict is not a whole number, true or false')] : []),
-      ...(accepted === undefined ? [toMistake(file, 'konverge.accept is not a list of ids')] : []),
-      ...(parsedId.success ? [] : [toMistake(file, 'konverge.id is not a name')]),
-    ],
-    unknown: Object.keys(others).map((key) =>
-      toMistake(file, `this release has no setting konverge.${key}, and ignores it`),
-    ),
+    settings: { accepted: accept, identity: { id, folder } },
+    unknown: Object.keys(others).map((key) => ({
+      at,
+      message: `this release has no setting konverge.${key}, and ignores it`,
+      fix: 'remove it',
+    })),
   };
 }
 
-const toMistake = (file: string, message: string): Mistake => ({
-  id: 'project-settings',
-  level: 1,
-  at: relative('.', file),
-  message,
-  fix: `write "konverge": { "strict": ${newestStrictLevel}, "accept": ["ID"], "id": "NAME" }; each key is optional`,
-});
+function readManifest(file: string): unknown {
+  const text = requireText(file, readTextFile(file, decodeWholeText));
+  try {
+    return JSON.parse(text);
+  } catch (cause) {
+    throw badInput(`${file} cannot be read as JSON`, { fix: 'correct its syntax', cause });
+  }
+}

@@ -2,6 +2,7 @@ import { omitUndefined } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import type { Invocation } from '../engine/batch-step.ts';
 import { createEmitter, type Emit } from '../engine/emit.ts';
+import { failForPostponedFaults } from '../engine/final-checks.ts';
 import { createHostPool, type HostPool, type SharedHostPool } from '../engine/host-pool.ts';
 import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../engine/interrupt.ts';
 import { createProbeCache, timeoutNote } from '../engine/prefetch/probe-cache.ts';
@@ -100,6 +101,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     reportResumedRun(prepared.resumed, emit, counts);
     refused = await findRefusedHosts(run, prepared, credentials);
     stop = await runUnlessRefused({ ...run, declarations: records?.tracker }, prepared, refused);
+    failForPostponedFaults(run, names);
     undeclared = (await records?.finish(pool, counts, stop !== undefined)) ?? [];
   } finally {
     interrupts.dispose();

@@ -4,7 +4,8 @@ import { addAbortListener, once } from 'node:events';
 import { join } from 'node:path';
 import { maxTimeoutMs } from '../core/async.ts';
 import { asKonvergeError } from '../core/errors.ts';
-import { currentRun, inNewRun } from '../core/run.ts';
+import { addFaults, type FoundFault, takeFaults } from '../core/faults.ts';
+import { currentRun, inNewRun, ownsProcess } from '../core/run.ts';
 import { interruptedByUser, type StopSource } from '../engine/interrupt.ts';
 import { findDefiningFile, recordUse } from '../play/unused-playbooks.ts';
 import {
@@ -37,7 +38,7 @@ export interface RunResult {
   readonly changes: readonly Extract<PlaybookEvent, { type: 'resource' }>[];
   readonly failures: readonly Extract<PlaybookEvent, { type: 'host-failed' }>[];
   readonly notes: readonly Extract<PlaybookEvent, { type: 'note' }>[];
-  /** What the playbook no longer declares, and is still on the hosts. Set if the project has an id. */
+  /** What the playbook no longer declares, and is still on the hosts. Set once the plays have started. */
   readonly undeclared?: readonly Undeclared[];
   /** Why the run has ended early, and which hosts have work left. */
   readonly stopped?: StoppedRun;
@@ -71,7 +72,9 @@ export async function run<G extends string, V>(
   const definition = asPlaybookWithFlags(source);
   // A playbook without a known file is treated like a built-in one: only its inventory is type-checked.
   const program = findDefiningFile(source) ?? join(packageRoot, 'dist/playbooks/site.js');
+  const earlier = listEarlierFaults(source);
   const end = await inNewRun(async () => {
+    addFaults(earlier);
     const state = currentRun();
     state.onMessage = (text) =>
       emit({ v: eventSchemaVersion, type: 'message', text, at: Math.round(performance.now() - startedAt) });
@@ -91,6 +94,15 @@ export async function run<G extends string, V>(
   await waitUnlessStopped(listener.end(), stopSource);
   listener.failure.throwIfAborted();
   return { ok: end.exitCode === 0, ...end, ...summarize(events) };
+}
+
+const earlierFaults = new WeakMap<object, readonly FoundFault[]>();
+
+/** Returns the faults that the program has made outside a run, as while it built the playbook. They concern each run of it. */
+function listEarlierFaults(source: object): readonly FoundFault[] {
+  const found = [...(earlierFaults.get(source) ?? []), ...(ownsProcess() ? takeFaults() : [])];
+  earlierFaults.set(source, found);
+  return found;
 }
 
 const isPartOfResult = (event: PlaybookEvent): boolean =>

@@ -34,10 +34,10 @@ export interface PlaybookRecords {
   finish(pool: SharedHostPool, counts: RecapCounter, hasStopped: boolean): Promise<readonly Undeclared[]>;
 }
 
-/** Returns undefined for a project without an id. */
+/** Returns undefined in a run that has no project. */
 export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecords | undefined {
   const { settings, limit, stop } = currentRun();
-  if (settings.identity === undefined) return undefined;
+  if (settings?.identity === undefined) return undefined;
 
   const probe = recordsProbe('playbooks');
   const outputs = new Map<string, Buffer>();

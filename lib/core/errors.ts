@@ -12,6 +12,8 @@ export interface ErrorLocation {
 }
 
 export interface ErrorDetails extends OptionalFix {
+  /** The id of the fault that has caused the error. */
+  readonly id?: string | undefined;
   readonly place?: ErrorLocation;
   /** A short name for `ran`, such as `kubeadm init`. Text output shows it instead of the script. */
   readonly command?: string;

@@ -1,6 +1,6 @@
 // Finds what JavaScript makes of an object or a promise in a string, such as `[object Object]`.
 
-import { reportMistake } from './mistakes.ts';
+import { fault, reportFault } from './faults.ts';
 import { findCurrentLine } from './stack.ts';
 
 /** The separator may be encoded for a URL, and the brackets with it. */
@@ -37,11 +37,11 @@ export function reportConvertedObject(text: string, findLine: () => string | und
   if (type === undefined) return;
   const isPromise = type === 'Promise';
   const fix = isPromise ? 'add `await`' : 'insert one of its fields, use JSON.stringify, or insert a script with sh`…`';
-  reportMistake({
-    id: 'object-as-text',
-    level: 1,
-    message: `text for a host contains [object ${type}], which is ${isPromise ? 'a promise' : 'an object'} converted to text`,
-    fix: `${fix}; if you mean this text, pass it as a Buffer or keep it in a file or template`,
-    at: findLine(),
-  });
+  reportFault(
+    fault('object-as-text', {
+      message: `text for a host contains [object ${type}], which is ${isPromise ? 'a promise' : 'an object'} converted to text`,
+      fix: `${fix}; if you mean this text, pass it as a Buffer or keep it in a file or template`,
+      at: findLine(),
+    }),
+  );
 }

@@ -13,13 +13,11 @@ export interface Project {
   readonly redefinedVars: ReadonlyMap<string, unknown>;
 }
 
-/** The field `konverge` of a project's package.json. See docs/reference/strict.md. */
+/** The field `konverge` of a project's package.json. See docs/reference/faults.md. */
 export interface ProjectSettings {
-  /** Probable mistakes up to this level refuse the run. 0 refuses none. */
-  readonly strictLevel: number;
-  /** The ids of the notes and mistakes that are not reported. */
+  /** The ids of the notes and faults that are not reported, each alone or as `HOST: ID`. */
   readonly accepted: readonly string[];
-  /** Set if the project has an id, under which hosts record what it declares. `folder` has the package.json. */
+  /** Hosts record under this id what the project declares. `folder` is the project's root. */
   readonly identity?: { readonly id: string; readonly folder: string } | undefined;
 }
 
@@ -28,7 +26,10 @@ export class Run {
   project: Project | undefined;
   /** The name of the playbook, once it runs. */
   playbook: string | undefined;
-  settings: ProjectSettings = { strictLevel: 0, accepted: [] };
+  /** Set once a playbook starts. */
+  settings: ProjectSettings | undefined;
+  /** False with `--no-strict`, which goes on despite a fault, and fails its host at the end. */
+  isStrict = true;
   hosts: readonly { readonly name: string; readonly timeoutMultiplier?: number }[] = [];
   /** The hosts that `--limit` selects. Undefined without it. */
   limit: ReadonlySet<string> | undefined;

@@ -2,7 +2,7 @@
 
 import { getHashes, hash } from 'node:crypto';
 import { badInput } from './errors.ts';
-import { reportMistake } from './mistakes.ts';
+import { fault, reportFault } from './faults.ts';
 import { getOrAdd, isObject } from './objects.ts';
 import { isSecret, isUnavailableSecret, reveal, type Secret } from './secret.ts';
 import {
@@ -122,13 +122,13 @@ export const withPlainDumpMasks = (text: string): string => text.replaceAll(mark
 export function acceptDump<T>(what: string, content: T | string | Buffer): T | string | Buffer {
   const isText = typeof content === 'string' || Buffer.isBuffer(content);
   if (!isText || !hasConverted('dump') || !content.includes(markedMasks.dump)) return content;
-  reportMistake({
-    id: 'secret-as-text',
-    level: 1,
-    message: `${what} gets the mask of a secret instead of its value`,
-    fix: 'if you mean the mask, convert masked(data); if the host needs the value, use jsonKeys, yamlKeys or secretTemplate',
-    at: findCurrentLine(),
-  });
+  reportFault(
+    fault('secret-as-text', {
+      message: `${what} gets the mask of a secret instead of its value`,
+      fix: 'if you mean the mask, convert masked(data); if the host needs the value, use jsonKeys, yamlKeys or secretTemplate',
+      at: findCurrentLine(),
+    }),
+  );
   const plain = withPlainDumpMasks(content.toString());
   return typeof content === 'string' ? plain : Buffer.from(plain);
 }
@@ -136,12 +136,12 @@ export function acceptDump<T>(what: string, content: T | string | Buffer): T | s
 /** Reports the masks that have not been seen since their conversion. A salted hash or a part of one cannot be recognized. */
 export function reportPendingConversions(): void {
   for (const at of takePendingLines()) {
-    reportMistake({
-      id: 'secret-as-text',
-      level: 1,
-      message: 'a secret is converted to text, which gives its mask instead of its value',
-      fix: 'write reveal(value) to hash or cut the value, secretText`…` to send it, or masked(value) to print the mask',
-      at,
-    });
+    reportFault(
+      fault('secret-as-text', {
+        message: 'a secret is converted to text, which gives its mask instead of its value',
+        fix: 'write reveal(value) to hash or cut the value, secretText`…` to send it, or masked(value) to print the mask',
+        at,
+      }),
+    );
   }
 }

@@ -18,7 +18,11 @@ const getNotes = wholeRunState(
   }),
 );
 
-export const isAccepted = (id: string): boolean => currentRun().settings.accepted.includes(id);
+/** Whether the project accepts the id, for all hosts or for this one. */
+export function isAccepted(id: string, host?: string): boolean {
+  const { accepted = [] } = currentRun().settings ?? {};
+  return accepted.includes(id) || (host !== undefined && accepted.includes(`${host}: ${id}`));
+}
 
 /** Records a note for the result of the run. Returns false if it was recorded before, or if the project accepts it. */
 export function addProjectNote(text: string, id: string): boolean {
@@ -48,3 +52,7 @@ export function printNotesWith(print: Listener): void {
 }
 
 export const clearWarnings = (): void => getNotes().idsByText.clear();
+
+/** Appends the id of a note or a fault to the first line of its text. */
+export const withNoteId = (text: string, id: string | undefined): string =>
+  id === undefined ? text : text.replace(/$/m, () => ` [${id}]`);

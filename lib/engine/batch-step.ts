@@ -24,7 +24,7 @@ export type Completion = 'completed' | 'stopped';
 export interface BatchAction<Result> {
   /** Such a program selects and batches its hosts. The engine does not connect to them, or call the step's `run`. */
   readonly hasOwnPlays: boolean;
-  /** Reports probable mistakes before the first connection. */
+  /** Reports faults before the first connection. */
   validate?(validation: Validation): Promise<void>;
   /** Prepares one host, and returns what completes it. An error of either fails only that host. */
   join(

@@ -25,6 +25,7 @@ import type { Emit } from './emit.ts';
 import type { EnsureContext } from './ensure.ts';
 import type { ChangeHistory } from './ensure-steps/call.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
+import { reportOwnFaults } from './fault-scope.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
@@ -66,7 +67,7 @@ export interface RunState extends ProgramRun {
   readonly changeHistoryOf?: (host: string) => ChangeHistory;
   /** Set with `--plan`. Lists the `path` of each change that is planned for a host. */
   readonly listPlanned?: (host: string) => readonly string[];
-  /** Set if the project has an id. */
+  /** Absent while a plan is checked, and with `konverge/testing` unless it names a playbook. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly packages?: PackageDeclarations;
   readonly turns?: Turns;
@@ -125,6 +126,7 @@ export function createEnsure(
   function ensure(...items: readonly Ensurable[]): Promise<unknown> {
     const resources = listResources(items);
     reportPendingConversions();
+    for (const resource of resources) reportOwnFaults(resource);
     const outcomes = handler(resources, ensure);
     const isFlat = resources.length === items.length && !items.some(isList);
     if (isFlat) return outcomes;

@@ -17,7 +17,7 @@ export function createEmitter(listener: (event: RunEvent) => void, driftNoteIds:
   const securityNotes = new Set<string>();
 
   return (event) => {
-    if (event.type === 'note' && isAccepted(event.id ?? event.role)) return;
+    if (event.type === 'note' && isAccepted(event.id ?? event.role, event.host)) return;
     if (event.type === 'note' && event.id?.startsWith(securityNotePrefix)) {
       if (securityNotes.has(event.id)) return;
       securityNotes.add(event.id);

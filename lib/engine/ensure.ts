@@ -1,6 +1,8 @@
 import { asKonvergeError } from '../core/errors.ts';
+import { currentFaultScope, type Fault, isLifted } from '../core/faults.ts';
 import type { ResourceStatus } from '../report/events.ts';
 import { type AnyResource, type Change, effectOf, type Outcome } from '../resources/contract.ts';
+import { setFinalCheck } from '../resources/final-checks.ts';
 import { notesOf } from '../resources/note-ids.ts';
 import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { listWrittenAfter } from './ensure-steps/batch-writes.ts';
@@ -10,6 +12,8 @@ import { notifies } from './ensure-steps/handlers.ts';
 import { probeAll, reprobeIfOutdated } from './ensure-steps/probe.ts';
 import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
 import { assertConverged, checkForConflicts, throwIfProbeFailed } from './ensure-steps/verify.ts';
+import { forResource } from './fault-scope.ts';
+import { recordDeclaration } from './host-declarations.ts';
 import { resourceTitle } from './results.ts';
 import { startRollbacks } from './rollback/group.ts';
 
@@ -95,6 +99,8 @@ async function diffAndReport(
       const outcome = await converge(changes);
       // The notes about a change are those of the state after it.
       if (changes.length === 0 || (!context.check && item.isOutdated !== true)) reportNotes(context, item);
+      if (changes.length === 0 || !context.check) suspectFaults(context, item);
+      recordDeclaration(context.session.host, resource);
       if (effectOf(resource) === 'change') recordForLaterResources(context, resource, isNotifying, isSignificant);
 
       const status = resourceStatus(context, resource, changes);
@@ -113,6 +119,19 @@ function reportNotes(context: EnsureContext, { resource, state }: Item): void {
   for (const { id = resource.kind, text } of notesOf(resource.probe, state)) {
     if (!resource.acceptedNotes?.includes(id)) context.note?.(text, id);
   }
+}
+
+/** A later step may repair a fault, so the host is asked again at the end of the run. */
+function suspectFaults({ session }: EnsureContext, { resource, state }: Item): void {
+  const { probe, acceptedNotes = [] } = resource;
+  if (probe.faults === undefined) return;
+
+  const judge = (output: Buffer): readonly Fault[] => probe.faults?.(probe.parse(output)) ?? [];
+  const scope = { ...currentFaultScope(), accepted: acceptedNotes };
+  const suspected = probe.faults(state).filter((fault) => !isLifted({ fault, scope }));
+  const subject = `${scope.role}: ${resourceTitle(resource)}`;
+  if (suspected.length === 0) setFinalCheck(session.host, subject, undefined);
+  else forResource(resource, () => setFinalCheck(session.host, subject, { script: probe.script, judge, suspected }));
 }
 
 /** Handlers react to what has changed, and the conflict tracker compares later resources with this one. */

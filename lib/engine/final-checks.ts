@@ -1,31 +1,113 @@
-// Runs the checks that applies have left for the end of the run, in one round trip for each host that has any.
+// Judges the faults that a later step could have repaired, in one round trip for each host that has a final check.
 
 import { abortable } from '../core/async.ts';
-import { type FinalCheck, getFinalChecks } from '../resources/final-checks.ts';
-import type { RunState } from './context.ts';
+import { KonvergeError } from '../core/errors.ts';
+import {
+  describeFault,
+  type Fault,
+  type FoundFault,
+  isLifted,
+  listPostponedFaults,
+  toDetails,
+} from '../core/faults.ts';
+import { groupBy, omitUndefined } from '../core/objects.ts';
+import { currentRun } from '../core/run.ts';
+import { withNoteId } from '../core/warning.ts';
+import type { CommandResult } from '../resources/contract.ts';
+import { getFinalChecks, type PendingCheck } from '../resources/final-checks.ts';
+import { historyOf, type RunState } from './context.ts';
+import { declarationsOf } from './host-declarations.ts';
+
+interface CheckedRun extends RunState {
+  readonly abandoned: AbortSignal;
+  fail(host: string, play: undefined, error: KonvergeError): void;
+}
 
 /** The last step may have shut a host down, and the run must not wait for it. */
 const limitMs = 10_000;
 
-/** Never rejects. A host that has failed is left out, because its error is in the summary. */
-export async function runFinalChecks(run: RunState, abandoned: AbortSignal): Promise<void> {
-  const pending = [...getFinalChecks()].filter(([host, checks]) => checks.size > 0 && !run.failedHosts.has(host));
-  if (pending.length === 0) return;
-
-  const signal = AbortSignal.any([abandoned, AbortSignal.timeout(limitMs)]);
-  await Promise.allSettled(pending.map(([host, checks]) => checkHost(run, host, [...checks.values()], signal)));
+/** Whether the role may still fail its host at the end of the run. */
+export function hasOpenFault(host: string, role: string): boolean {
+  const checks = getFinalChecks().get(host)?.values() ?? [];
+  const suspected = [...checks].filter((check) => check.suspected !== undefined);
+  return [...suspected, ...listPostponedFaults()].some(
+    ({ scope }) => (scope.host ?? host) === host && (scope.role ?? role) === role,
+  );
 }
 
-async function checkHost(
-  run: RunState,
-  host: string,
-  checks: readonly FinalCheck[],
-  signal: AbortSignal,
-): Promise<void> {
+/**
+ * Runs the pending checks of these hosts, and fails each host on which a fault remains. Such a host keeps its changes.
+ * It never rejects. A host that has failed is left out, because its error is in the summary.
+ */
+export async function runFinalChecks(run: CheckedRun, hosts: readonly string[]): Promise<void> {
+  const found = await Promise.all(hosts.map((host) => (run.failedHosts.has(host) ? [] : checkHost(run, host))));
+  failHosts(run, found.flat());
+}
+
+/** Fails the hosts on which `--no-strict` has gone on despite a fault. */
+export function failForPostponedFaults(run: CheckedRun, hosts: readonly string[]): void {
+  const found = listPostponedFaults().flatMap(({ fault, scope }) =>
+    (scope.host === undefined ? hosts : [scope.host]).map((host) => ({ fault, scope: { ...scope, host } })),
+  );
+  failHosts(run, found);
+}
+
+async function checkHost(run: CheckedRun, host: string): Promise<readonly FoundFault[]> {
+  const checks = [...(getFinalChecks().get(host)?.values() ?? [])];
+  getFinalChecks().delete(host);
+  if (checks.length === 0) return [];
+
+  // `--check` has changed nothing, so the host would give the same answers.
+  const results = run.check ? [] : await ask(run, host, checks);
+  const declared = declarationsOf(host);
+  const found = checks
+    .flatMap((check, i) => judge(check, results[i]).map((fault) => ({ fault, scope: { host, ...check.scope } })))
+    .filter((each) => !isLifted(each) && each.fault.isIntended?.(declared) !== true);
+
+  const mayBeRepaired = run.check && historyOf(run.history, host, host).changes.length > 0;
+  // An interrupted run has not reached the steps that may repair them.
+  if (!mayBeRepaired && !currentRun().stop.signal.aborted) return found;
+
+  for (const { fault, scope } of found) {
+    const text = `may fail, unless a change repairs this: ${describeFault(fault)}`;
+    run.emit({ type: 'note', host: scope.host, role: scope.role ?? '', id: fault.id, text });
+  }
+  return [];
+}
+
+/** Returns no results if the host does not answer. */
+function ask(run: CheckedRun, host: string, checks: readonly PendingCheck[]): Promise<readonly CommandResult[]> {
   const scripts = checks.map(({ script }) => script);
   const running = run.pool.open(host).then(({ session }) => session.run(scripts, { repeatable: true }));
+  // Without an answer, a suspected fault would fail a host that may be repaired, so it gets the time of a probe.
+  const limit = checks.some(({ suspected }) => suspected !== undefined) ? [] : [AbortSignal.timeout(limitMs)];
+  return abortable(running, AbortSignal.any([run.abandoned, ...limit])).catch(() => []);
+}
 
-  for (const [i, { code, stdout }] of (await abortable(running, signal)).entries()) {
-    if (code === 0) checks[i]?.report(stdout.toString());
+/** A check that has no result does not clear what was seen before. */
+function judge(check: PendingCheck, result: CommandResult | undefined): readonly Fault[] {
+  const { suspected = [] } = check;
+  try {
+    return result?.code === 0 ? check.judge(result.stdout) : suspected;
+  } catch {
+    return suspected;
   }
+}
+
+function failHosts(run: CheckedRun, found: readonly FoundFault[]): void {
+  for (const [host, faults] of groupBy(found, ({ scope }) => scope.host ?? '')) {
+    if (!run.failedHosts.has(host)) run.fail(host, undefined, toError(faults));
+  }
+}
+
+/** A host fails once, so the error has the place and the id of the first fault, and lists each distinct one. */
+function toError(found: readonly [FoundFault, ...FoundFault[]]): KonvergeError {
+  const [{ fault: first, scope }] = found;
+  const join = (describe: (fault: Fault) => string): string =>
+    [...new Set(found.map(({ fault }) => describe(fault)))].join('\n');
+
+  const message = join(({ id, message: text }) => withNoteId(text, id));
+  const details = { ...toDetails(first), fix: join((fault) => toDetails(fault).fix), statesImpact: true };
+  const place = omitUndefined({ host: scope.host, role: scope.role, resource: scope.resource });
+  return new KonvergeError('NotInEffect', message, details).at(place);
 }

@@ -1,13 +1,14 @@
 // A change is recorded on its own host, so a handler on another host cannot stay pending.
 
-import { reportMistake } from '../core/mistakes.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { getOrAdd } from '../core/objects.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { triggersOf } from '../resources/handlers/watch.ts';
 import type { Caller } from './caller.ts';
+import { forResource } from './fault-scope.ts';
 import { resourceTitle } from './results.ts';
 
-/** @throws BadInput if the project refuses the mistake */
+/** @throws BadInput unless the fault is lifted */
 export type HandlerCheck = (host: string, resources: readonly AnyResource[], caller: Caller) => void;
 
 /** Returns a check to call on each `ensure` of one role, on whichever host it acts. */
@@ -22,13 +23,12 @@ export function createHandlerCheck(): HandlerCheck {
     for (const handler of resources) {
       const watched = triggersOf(handler).map(resourceTitle).find(isOnOtherHost);
       if (watched === undefined) continue;
-      reportMistake({
-        id: 'handler-on-other-host',
-        level: 4,
+      const lost = fault('handler-on-other-host', {
         at: caller(),
         message: `${resourceTitle(handler)} watches ${watched} of another host, so a failed or interrupted run can lose it`,
         fix: "use a `command` whose `unless` reads the state of the handler's host; to take a host out of a load balancer, follow node_modules/konverge/docs/deploy-an-application.md",
       });
+      forResource(handler, () => reportFault(lost));
     }
   };
 }

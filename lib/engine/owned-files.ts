@@ -1,4 +1,4 @@
-import { reportMistake } from '../core/mistakes.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import type { HostView } from '../inventory/types.ts';
 
 interface OwningStep {
@@ -19,12 +19,12 @@ export function reportSharedFiles(
         owners.set(path, { role, digest });
         if (earlier === undefined || earlier.digest === digest) continue;
         const steps = earlier.role === role ? `two uses of role ${role}` : `the roles ${earlier.role} and ${role}`;
-        reportMistake({
-          id: 'role-used-twice',
-          level: 2,
-          message: `${steps} write different contents to ${path} on one host, so the second erases the first`,
-          fix: 'combine their vars in one step, or give each its own name if the role has that var',
-        });
+        reportFault(
+          fault('role-used-twice', {
+            message: `${steps} write different contents to ${path} on one host, so the second erases the first`,
+            fix: 'combine their vars in one step, or give each its own name if the role has that var',
+          }),
+        );
       }
     }
   }

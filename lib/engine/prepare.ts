@@ -1,5 +1,6 @@
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
+import { inFaultScope } from '../core/faults.ts';
 import { groupBy, isSameData } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
 import { findVarInMessage } from '../inventory/find-var.ts';
@@ -100,7 +101,7 @@ async function prepareHost(play: Play, host: HostView, preparation: Preparation)
     const { reads } = getUndecrypted();
     const needsIdentity = (): boolean => getUndecrypted().reads > reads;
     try {
-      const hostStep = await prepareStep(step, host, preparation);
+      const hostStep = await inFaultScope({ host: host.name }, () => prepareStep(step, host, preparation));
       const placed = isBatchStep(hostStep.prepared) ? placeInPlay(hostStep, play, index) : hostStep;
       ready.push(needsIdentity() ? { ...placed, needsIdentity: true } : placed);
     } catch (error) {

@@ -2,10 +2,12 @@ import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { abortable, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, type HostFinding, type KonvergeError, refused, refusedForFindings } from '../core/errors.ts';
+import { inFaultScope } from '../core/faults.ts';
 import { groupBy } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Stop } from '../report/events.ts';
+import { getFinalChecks } from '../resources/final-checks.ts';
 import { splitIntoBatches } from '../select/batches.ts';
 import { type BatchAction, type Completion, hasOwnPlays, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
@@ -68,7 +70,7 @@ export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]
     await noteLeftoverState(run, turns.order.listUnconfirmed(), run.abandoned);
     return stop;
   } finally {
-    await runFinalChecks(run, run.abandoned);
+    await runFinalChecks(run, [...getFinalChecks().keys()]);
     await notes.release();
     owner.stage = {};
   }
@@ -333,7 +335,7 @@ async function runRole(run: RunState, connected: ConnectedHost, step: HostStep, 
   };
 
   try {
-    await step.prepared.run(context);
+    await inFaultScope(place, () => step.prepared.run(context));
     await calls.finish();
   } catch (error) {
     await calls.finish().catch(() => undefined);

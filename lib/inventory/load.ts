@@ -16,7 +16,7 @@ import { attachInventory } from './host-inventory.ts';
 import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type VarsCache } from './load-host.ts';
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
-import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem, reportMistakes } from './problems.ts';
+import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem, reportFaults } from './problems.ts';
 import { findRedefinedVars } from './redefined-vars.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { keysAt } from './schema-paths.ts';
@@ -83,16 +83,16 @@ export const loadInventory = <G extends string, V>(
   options: LoadOptions,
 ): Promise<LoadedInventory<G, V>> => load(inventory, options, (notes) => notes);
 
-/** Like `loadInventory`, but reports the probable mistakes, and leaves them out of `notes`. */
+/** Like `loadInventory`, but reports the faults, and leaves them out of `notes`. */
 export const loadInventoryOfRun = <G extends string, V>(
   inventory: InventoryDefinition<G, V>,
   options: RunLoadOptions,
-): Promise<LoadedInventory<G, V>> => load(inventory, options, reportMistakes);
+): Promise<LoadedInventory<G, V>> => load(inventory, options, reportFaults);
 
 async function load<G extends string, V>(
   inventory: InventoryDefinition<G, V>,
   options: RunLoadOptions,
-  selectNotes: typeof reportMistakes,
+  selectNotes: typeof reportFaults,
 ): Promise<LoadedInventory<G, V>> {
   const { file, overrides, env = process.env, cwd = process.cwd(), offline = false, lookup = systemLookup } = options;
   const { pins = createPins(readLockFile(lockPathOf(file))), isIdentityOptional = false } = options;
@@ -332,7 +332,7 @@ function locateProblems<V>(
     const origin = findOrigin(problem, loaded, locations);
     const located = { origin, path, message, ...(host === undefined ? {} : { host }) };
     if (problem.severity === undefined) problems.push({ ...located, fix: fix ?? missingFix() });
-    else notes.push({ ...located, ...omitUndefined({ fix, mistake: problem.mistake }) });
+    else notes.push({ ...located, ...omitUndefined({ fix, faultId: problem.faultId }) });
   }
   return { problems, notes };
 }

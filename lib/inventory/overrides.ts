@@ -1,7 +1,7 @@
 import { findConfusingCharacter } from '../core/characters.ts';
 import { badInput } from '../core/errors.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { readInputFile } from '../core/input-file.ts';
-import { reportMistake } from '../core/mistakes.ts';
 import { createDecryptor, type Decryptor } from '../secrets/decryptor.ts';
 import type { Environment } from '../secrets/identity.ts';
 import { withDecryption } from './decryption.ts';
@@ -52,13 +52,13 @@ function splitAssignments(text: string, rules: CommandLineRules | undefined): re
   if (rules === undefined || words.length < 2 || text.replaceAll(assignment, '').trim() !== '') return [text];
   const [name = '', ...others] = words.map((word) => word.slice(0, word.indexOf('=')));
   if (!rules.isDeclared(name)) return words;
-  reportMistake({
-    id: 'several-extra-vars',
-    level: 1,
-    at: `-e ${name}`,
-    message: `konverge's roles get the whole argument as one var, but Ansible would also set ${others.join(', ')}`,
-    fix: `pass each var with its own -e, or quote the value: -e '${name}="…"'`,
-  });
+  reportFault(
+    fault('several-extra-vars', {
+      at: `-e ${name}`,
+      message: `konverge's roles get the whole argument as one var, but Ansible would also set ${others.join(', ')}`,
+      fix: `pass each var with its own -e, or quote the value: -e '${name}="…"'`,
+    }),
+  );
   return [text];
 }
 

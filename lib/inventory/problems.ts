@@ -1,5 +1,5 @@
 import { type Diagnostic, KonvergeError } from '../core/errors.ts';
-import { type Mistake, reportMistake } from '../core/mistakes.ts';
+import { reportFault } from '../core/faults.ts';
 import { groupBy } from '../core/objects.ts';
 import { runState } from '../core/run.ts';
 import { formatOrigin, listChildren, type Origin, type VarPath, type VarTree } from './tree.ts';
@@ -13,13 +13,13 @@ export interface LocatedNote {
   readonly host?: string;
   /** The key or value contains a character that looks like another, so it is probably misread. */
   readonly isConfusing?: true;
-  /** The input is a probable mistake, which a strict project refuses. */
-  readonly isMistake?: true;
-  /** Like `isMistake`, for another kind than `ambiguous-var`. */
-  readonly mistake?: MistakeKind;
+  /** Makes it the fault `ambiguous-var`. */
+  readonly isFault?: true;
+  /** Makes it the fault with this id. */
+  readonly faultId?: string;
 }
 
-export type MistakeKind = Pick<Mistake, 'id' | 'level'>;
+const ambiguousVar = { faultId: 'ambiguous-var' };
 
 /** An error at a location in the inventory. It always has a fix. */
 export type LocatedProblem = LocatedNote & Diagnostic;
@@ -54,18 +54,17 @@ export function formatProblems(problems: readonly LocatedNote[], hostCount: numb
   );
 }
 
-/** Reports the probable mistakes among `notes`, and returns the other notes. */
-export function reportMistakes(notes: readonly LocatedNote[], hostCount: number): readonly LocatedNote[] {
-  for (const group of groupBy(notes, (note) => kindOf(note)?.id).values()) {
-    const kind = kindOf(group[0]);
-    if (kind === undefined) continue;
-    for (const { fix = '', ...mistake } of mergeHosts(group, hostCount)) reportMistake({ ...kind, ...mistake, fix });
+/** Reports the faults among `notes`, and returns the other notes. */
+export function reportFaults(notes: readonly LocatedNote[], hostCount: number): readonly LocatedNote[] {
+  for (const [id, group] of groupBy(notes, faultIdOf)) {
+    if (id === undefined) continue;
+    for (const found of mergeHosts(group, hostCount)) reportFault({ id, ...found });
   }
-  return notes.filter((note) => kindOf(note) === undefined);
+  return notes.filter((note) => faultIdOf(note) === undefined);
 }
 
-const kindOf = ({ isMistake, mistake }: LocatedNote): MistakeKind | undefined =>
-  isMistake === true ? { id: 'ambiguous-var', level: 1 } : mistake;
+const faultIdOf = ({ isFault, faultId }: LocatedNote): string | undefined =>
+  isFault === true ? ambiguousVar.faultId : faultId;
 
 function mergeHosts(
   problems: readonly LocatedNote[],

@@ -127,8 +127,8 @@ export interface Problem extends OptionalFix {
   readonly host?: string;
   /** A `note` is printed but does not stop the run. */
   readonly severity?: 'note';
-  /** Makes a `note` a probable mistake, which a project of this strict level refuses. */
-  readonly mistake?: { readonly id: string; readonly level: 1 | 2 | 3 };
+  /** Makes a `note` the fault with this id, which refuses the run unless the project accepts it. */
+  readonly faultId?: string;
   /** The host's `address` is a DNS name, and the check needs its address of this family. It runs again with that address. */
   readonly resolve?: IpFamily;
 }

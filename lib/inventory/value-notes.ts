@@ -31,7 +31,7 @@ function checkJinja(leaf: LeafTree, schema: unknown, path: VarPath): Omit<Locate
   return {
     message: 'looks like a Jinja expression, but is used as it is written',
     fix: 'write the value itself, or compute it in the playbook; if the braces are text, write !unsafe before it',
-    isMistake: true,
+    isFault: true,
   };
 }
 

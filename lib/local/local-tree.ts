@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { lstatSync, readdirSync, readlinkSync, type Stats, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
-import { reportMistake } from '../core/mistakes.ts';
+import { type Fault, fault } from '../core/faults.ts';
 import { type LocalPath, resolveSource } from './role-files.ts';
 import { type LocalFile, readingSource, recordSource, toLocalFile } from './sources.ts';
 
@@ -18,6 +18,8 @@ export interface LocalTree {
   readonly entries: readonly LocalEntry[];
   /** The sha256 of all names, types, contents, executable bits and link targets. */
   readonly digest: string;
+  /** What is wrong with a copy that keeps the modes. */
+  readonly faults: readonly Fault[];
 }
 
 export interface ListOptions {
@@ -33,18 +35,14 @@ export function localTree(what: string, from: LocalPath, options: ListOptions): 
     throw badInput(`${what}: ${root} is not a directory`, { fix: 'name a directory, or copy a file with file()' });
   }
   const entries = [...walk({ ...options, what, root }, '', [stats])];
-  if (hasNoModes(root, stats, entries)) {
-    reportMistake({
-      id: 'tree-modes',
-      level: 1,
-      message: `${what}: every file in ${root} has mode 0777, as on a Windows drive in WSL, so all would become executable`,
-      fix: 'move the project to a Linux file system, or correct the modes with chmod',
-    });
-  }
+  const noModes = fault('tree-modes', {
+    message: `${what}: every file in ${root} has mode 0777, as on a Windows drive in WSL, so all would become executable`,
+    fix: 'move the project to a Linux file system, or correct the modes with chmod',
+  });
   const digest = hash('sha256', JSON.stringify(entries.map(describe)));
   // Several resources may copy different parts of one directory.
   recordSource(`${root} ${digest}`, digest);
-  return { entries, digest };
+  return { entries, digest, faults: hasNoModes(root, stats, entries) ? [noModes] : [] };
 }
 
 const isOpenToAll = ({ mode }: Stats): boolean => (mode & 0o777) === 0o777;

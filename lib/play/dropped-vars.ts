@@ -1,7 +1,7 @@
 // Finds the vars that a role's schema drops. The compiler misses them in a callback's result and in a spread.
 
 import { z } from 'zod';
-import { reportMistake } from '../core/mistakes.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { isObject } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
 
@@ -19,12 +19,12 @@ export function reportDroppedVars(role: string, schema: z.ZodType, input: unknow
   const isHostVar = (key = ''): boolean =>
     isObject(hostVars) && isObject(input) && key in hostVars && Reflect.get(input, key) === Reflect.get(hostVars, key);
   for (const { path, validKeys } of findDroppedKeys(schema, input, []).filter((key) => !isHostVar(key.path[0])))
-    reportMistake({
-      id: 'unknown-role-var',
-      level: 2,
-      message: `role ${role} has no var ${path.join('.')}, so its value is ignored`,
-      fix: didYouMean(path.at(-1) ?? '', validKeys) ?? 'remove it, or allow other keys with z.looseObject',
-    });
+    reportFault(
+      fault('unknown-role-var', {
+        message: `role ${role} has no var ${path.join('.')}, so its value is ignored`,
+        fix: didYouMean(path.at(-1) ?? '', validKeys) ?? 'remove it, or allow other keys with z.looseObject',
+      }),
+    );
 }
 
 function findDroppedKeys(schema: unknown, value: unknown, path: readonly string[]): readonly DroppedKey[] {

@@ -72,7 +72,7 @@ export type RunEvent =
       type: 'run-end';
       recap: readonly Recap[];
       stopped?: StoppedRun;
-      /** Set if the project has an id. */
+      /** Set once the plays have started. */
       undeclared?: readonly Undeclared[];
       /** Why the run could not start. There was no `run-start` then. */
       error?: KonvergeError;
@@ -82,10 +82,6 @@ export type RunEvent =
       ms: number;
       at: number;
     };
-
-/** Appends the id of a note to the first line of its text. */
-export const withNoteId = (text: string, id: string | undefined): string =>
-  id === undefined ? text : text.replace(/$/m, () => ` [${id}]`);
 
 export type EventOfType<T extends RunEvent['type']> = Extract<RunEvent, { type: T }>;
 

@@ -9,6 +9,8 @@ import type { OutputWriter } from './output.ts';
 export interface RunError {
   readonly code: string;
   readonly message: string;
+  /** The id of the fault, or of the first of several. */
+  readonly id?: string;
   readonly place?: ErrorLocation;
   readonly ran?: string;
   readonly said?: string;
@@ -56,8 +58,8 @@ function serialize(data: object): string {
 }
 
 function serializeError({ code, message, details }: KonvergeError): object {
-  const { place, ran, said, fix, touched, cause } = details;
+  const { id, place, ran, said, fix, touched, cause } = details;
   const reason = cause instanceof Error ? cause.message : undefined;
   // `mend` is the original name of `fix`, and remains part of the schema.
-  return { code, message, place, ran, said, fix, mend: fix, touched, cause: reason };
+  return { code, message, id, place, ran, said, fix, mend: fix, touched, cause: reason };
 }

@@ -1,7 +1,8 @@
 import { formatCount } from '../core/count.ts';
 import type { KonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
-import { type Recap, type RunEvent, type StoppedRun, type Undeclared, withNoteId } from './events.ts';
+import { withNoteId } from '../core/warning.ts';
+import { type Recap, type RunEvent, type StoppedRun, type Undeclared } from './events.ts';
 import { formatFailure } from './failure.ts';
 import { formatDuration } from './format.ts';
 import { formatHostList } from './host-names.ts';

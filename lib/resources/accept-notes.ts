@@ -1,7 +1,7 @@
 import type { AnyResource } from './contract.ts';
 
 /**
- * Hides the notes with these ids for one resource, and returns that resource.
+ * Hides the notes and lifts the faults with these ids for one resource, and returns that resource.
  * @example
  * ```ts
  * await ensure(acceptNotes(service('worker', { enabled: false }), 'service-started-by-other'));

@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { lines, sh } from '../script/sh.ts';
 import type { AnyResource, Resource, ResourceTraits } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
-import { notesFrom, notesOf } from './note-ids.ts';
+import { notesFrom, remarksOf } from './note-ids.ts';
 import { withQuery } from './query.ts';
 import { kindWithTraits } from './traits.ts';
 
@@ -47,7 +47,7 @@ printf %s ${marker}`,
           const outputs = out.toString('latin1').split(marker);
           return probes.map((probe, i) => probe.parse(Buffer.from(outputs[i] ?? '', 'latin1')));
         },
-        ...notesFrom((states: readonly unknown[]) => probes.flatMap((probe, i) => notesOf(probe, states[i]))),
+        ...notesFrom((states: readonly unknown[]) => probes.flatMap((probe, i) => remarksOf(probe, states[i]))),
       },
     ),
     diff: (states, prior) =>
@@ -57,6 +57,7 @@ printf %s ${marker}`,
           .map((change) => (label ? { ...change, path: `${label}: ${change.path}` } : change)),
       ),
     refuse: (states) => resources.map((resource, i) => resource.refuse?.(states[i])).find(Boolean),
+    faults: resources.flatMap(({ faults = [] }) => faults),
     needsRoot: (changes) => lines(...resources.flatMap((resource) => resource.needsRoot?.(changes) ?? [])),
     async apply(host, states, prior) {
       for (const [i, resource] of resources.entries()) {

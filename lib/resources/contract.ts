@@ -1,5 +1,6 @@
 import type { ByteStream } from '../core/byte-stream.ts';
 import type { Diagnostic, KonvergeError } from '../core/errors.ts';
+import type { Fault } from '../core/faults.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
 import type { Needs } from './needs.ts';
@@ -43,6 +44,11 @@ export interface Probe<State> {
   notes?(state: State): readonly string[];
   /** Returns the id by which a project or a resource can accept one of these notes. Default: the resource's kind. */
   noteId?(text: string, state: State): string | undefined;
+  /**
+   * Returns what keeps the declared state from being in effect, once the resource needs no change. The probe then runs
+   * again at the end of the run, and the host fails if a fault remains. Must be pure.
+   */
+  faults?(state: State): readonly Fault[];
   /** Returns false if handlers must ignore a resource's apply from this state. Must be pure. Default: true. */
   notifies?(state: State, prior: PriorChanges): boolean;
 }
@@ -250,7 +256,9 @@ export interface Resource<State, Out = void> {
   readonly effect?: 'wait' | 'temporary' | (string & {});
   /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
-  /** The ids of the notes that are not shown for this resource. `acceptNotes` sets it. */
+  /** The faults in its declaration. `ensure` reports them, so that `acceptNotes` can lift them first. */
+  readonly faults?: readonly Fault[];
+  /** The ids of the notes and faults that are accepted for this resource. `acceptNotes` sets it. */
   readonly acceptedNotes?: readonly string[];
   /** @deprecated Use `effect`. */
   readonly gate?: boolean;

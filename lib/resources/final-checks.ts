@@ -1,5 +1,6 @@
-// What an apply wants to have checked once more when the plays have ended. lib/engine/final-checks.ts runs it.
+// What is checked once more when the plays have ended. lib/engine/final-checks.ts runs it.
 
+import { currentFaultScope, type Fault, type FaultScope } from '../core/faults.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { runState } from '../core/run.ts';
 import type { Script } from '../script/sh.ts';
@@ -7,15 +8,25 @@ import type { Script } from '../script/sh.ts';
 export interface FinalCheck {
   /** A read-only script. */
   readonly script: Script;
-  /** Gives notes for the script's output. */
-  report(output: string): void;
+  /** Returns the faults that the script's output shows. It may also give notes. */
+  judge(output: Buffer): readonly Fault[];
+  /** The faults that the run has seen so far. They hold unless the script shows otherwise. */
+  readonly suspected?: readonly Fault[];
 }
 
-/** By host, and then by what they check. */
-export const getFinalChecks = runState(() => new Map<string, Map<string, FinalCheck>>());
+export interface PendingCheck extends FinalCheck {
+  readonly scope: FaultScope;
+}
+
+/** By the host that they ask, and then by what they check. */
+export const getFinalChecks = runState(() => new Map<string, Map<string, PendingCheck>>());
 
 /** Replaces the host's earlier check of the same subject. Without `check`, it only removes that. */
 export function setFinalCheck(host: string, subject: string, check: FinalCheck | undefined): void {
   if (check === undefined) getFinalChecks().get(host)?.delete(subject);
-  else getOrAdd(getFinalChecks(), host, () => new Map<string, FinalCheck>()).set(subject, check);
+  else
+    getOrAdd(getFinalChecks(), host, () => new Map<string, PendingCheck>()).set(subject, {
+      ...check,
+      scope: currentFaultScope(),
+    });
 }

@@ -4,7 +4,7 @@ import { lines, type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
 import { pathQueryOf, pathScript } from './files/path-script.ts';
 import { probeWithFile } from './files/with-file.ts';
-import { type Note, notesFrom, notesOf } from './note-ids.ts';
+import { notesFrom, type Remark, remarksOf } from './note-ids.ts';
 import { nonEmptyLines } from './parse.ts';
 import { queryOf, withQuery } from './query.ts';
 
@@ -17,13 +17,13 @@ const start = '--- findings\n';
 const end = '--- end of findings\n';
 
 /**
- * Adds a read-only script to a probe, and notes that `describe` derives from its lines. A failure of the script is
+ * Adds a read-only script to a probe, and the notes and faults that `describe` derives from its lines. A failure of the script is
  * ignored. The probe keeps its key, and still parses output without findings, such as that of `konverge/testing`.
  */
 export function withFindings<State extends object | undefined>(
   probe: Probe<State>,
   script: Script,
-  describe: (findings: readonly string[], state: State) => readonly Note[] = () => [],
+  describe: (findings: readonly string[], state: State) => readonly Remark[] = () => [],
 ): Probe<State | (State & Findings)> {
   const extended = prepend(
     sh`printf %s ${start}; ( ${script}
@@ -42,7 +42,7 @@ export function withFindings<State extends object | undefined>(
         ? state
         : { ...state, findings: [...findingsOf(state), ...findings] };
     },
-    ...notesFrom((state: State) => [...notesOf(probe, state), ...describe(findingsOf(state), state)]),
+    ...notesFrom((state: State) => [...remarksOf(probe, state), ...describe(findingsOf(state), state)]),
   };
 }
 

@@ -1,7 +1,7 @@
 // The `unless` check of `command` and `output`.
 
 import { badInput, type Diagnostic } from '../core/errors.ts';
-import { reportMistake } from '../core/mistakes.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { getAtPath } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
@@ -96,17 +96,17 @@ const notFoundPattern = /: ([^\s:]+): (?:(?:command )?not found|No such file or 
 
 /**
  * Reports a check that failed only because its program is missing, before `run` does work that may not be needed. If
- * `run` names the program, it probably installs it. @throws BadInput in a strict project
+ * `run` names the program, it probably installs it. @throws BadInput
  */
 export function reportUnknownProgram(title: string, state: ConditionState | undefined, run: Script): void {
   const program = state?.cannotRun === 127 ? notFoundPattern.exec(state.checkOutput ?? '')?.[1] : undefined;
   if (program === undefined || run.text.split(/[^\w+]+/).includes(firstWordOf(program))) return;
-  reportMistake({
-    id: 'unless-program',
-    level: 1,
-    message: `${title}: \`unless\` fails because the program ${program} was not found, which may be a misspelling`,
-    fix: `correct the name; if \`run\` installs the program, start \`unless\` with \`command -v ${program} &&\``,
-  });
+  reportFault(
+    fault('unless-program', {
+      message: `${title}: \`unless\` fails because the program ${program} was not found, which may be a misspelling`,
+      fix: `correct the name; if \`run\` installs the program, start \`unless\` with \`command -v ${program} &&\``,
+    }),
+  );
 }
 
 /** Returns `docker` for `/usr/bin/docker-compose`. */

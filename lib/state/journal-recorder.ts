@@ -1,7 +1,9 @@
 import { asKonvergeError } from '../core/errors.ts';
 import { getOrAdd, groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
+import { currentRun } from '../core/run.ts';
 import { formatVersions } from '../core/stored-format.ts';
+import { hasOpenFault } from '../engine/final-checks.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
@@ -34,6 +36,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   const currentRoles = new Map<string, string>();
   const skipped = new Set<string>();
   const isSkipped = ({ play, role }: CompletedRole): boolean => skipped.has(JSON.stringify([play, role]));
+  /** The roles that have ended with a fault that may still fail their host. `--resume` must then repeat them. */
+  let unconfirmed: readonly CompletedRole[] = [];
   let journal: Journal | undefined;
   const tryWrite = (write: () => void): void => {
     try {
@@ -49,12 +53,15 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   return {
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
+      if (event.type === 'host-failed') unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);
       if (event.type !== 'role-end') return;
       currentRoles.delete(event.host);
       const pending = pendingRoles.get(event.host) ?? [];
       const index = pending.findIndex(({ play, role }) => play === event.play && role === event.role);
       const [completed] = index < 0 ? [] : pending.splice(index, 1);
-      if (completed !== undefined) tryWrite(() => journal?.add(completed));
+      if (completed === undefined) return;
+      if (hasOpenFault(event.host, event.role)) unconfirmed = [...unconfirmed, completed];
+      else tryWrite(() => journal?.add(completed));
     },
     markSkipped: (play, role) => skipped.add(JSON.stringify([play, role])),
     progress: () =>
@@ -65,6 +72,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
         skipped: pending.filter(isSkipped).map(({ role }) => role),
       })),
     end() {
+      const isInterrupted = currentRun().stop.signal.aborted;
+      for (const completed of isInterrupted ? [] : unconfirmed) tryWrite(() => journal?.add(completed));
       const isComplete = [...pendingRoles.values()].every((pending) => pending.length === 0);
       if (isComplete) tryWrite(() => journal?.end());
       return !isComplete && journal !== undefined && options.flags.plan === undefined;

@@ -1,3 +1,4 @@
+import { inFaultScope } from '../core/faults.ts';
 import { isSecret } from '../core/secret.ts';
 import { type OfflineRun, runOffline } from '../engine/offline.ts';
 import { resourceTitle } from '../engine/results.ts';
@@ -12,6 +13,7 @@ import { FakeMachine } from './host-state.ts';
 import { fakeFacts, host, requireHost } from './hosts.ts';
 import { probeOutput } from './probe-output.ts';
 import { takeProjectNotes } from './project-notes.ts';
+import { applyTestSettings } from './project-settings.ts';
 
 /** The resources that a role declares, in order, with its notes and those of the project. */
 export type Plan = Pick<OfflineRun, 'resources' | 'notes'>;
@@ -43,13 +45,16 @@ export async function planRole(
   step: Step,
   { hosts = defaultInventory, on = hosts[0]?.name ?? '', family, facts }: PlanOptions = {},
 ): Promise<Plan> {
+  applyTestSettings();
   const target = requireHost(hosts, on);
   const hostFacts = fakeFacts(target, family, facts);
   const {
     resources: ensured,
     notes,
     isPartial,
-  } = await runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts);
+  } = await inFaultScope({ host: on }, () =>
+    runOffline(hostFacts, step.prepare(target, hosts), step.dir, target, hosts),
+  );
 
   const resources = ensured.filter((resource) => !isRollbackMarker(resource));
   families.set(resources, hostFacts.os.family);

@@ -14,6 +14,7 @@ import { connectTo, type FakeResponses, openFakeHost } from './fake-session.ts';
 import type { HostState } from './host-state.ts';
 import { requireHost } from './hosts.ts';
 import { takeProjectNotes } from './project-notes.ts';
+import { applyTestSettings } from './project-settings.ts';
 import { createRecorder, type RunResult } from './recorder.ts';
 import { createTestRecords } from './test-records.ts';
 
@@ -77,6 +78,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
     ...allRuns.result,
     async run(given, on, options = {}) {
       const { check = false, playbook } = options;
+      applyTestSettings();
       const { step, open, close } = startRun(given, check);
       const thisRun = createRecorder();
       const errors: KonvergeError[] = [];

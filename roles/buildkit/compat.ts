@@ -3,7 +3,7 @@
 
 import { catalogueKeys } from '../../kube/downloads/defaults.ts';
 import { type Context, type Probe, sh } from '../../lib/index.ts';
-import { named, reportMistake, withQuery } from '../../lib/internal.ts';
+import { fault, named, reportFault, withQuery } from '../../lib/internal.ts';
 import { configPath, unitPath } from './paths.ts';
 import { translateRegistries } from './registries.ts';
 import { buildkitSettings, type GivenVars, input } from './vars.ts';
@@ -15,12 +15,12 @@ export const buildkitVars = input
 /** Programs from before `version` was optional rely on the default of `buildkitVars`, which is false. */
 export function isEnabledByDefault(version: string | undefined): boolean {
   if (version === undefined) return true;
-  reportMistake({
-    id: 'buildkit-disabled',
-    level: 1,
-    message: 'role buildkit installs nothing if it has version without enabled',
-    fix: 'add enabled: true to install it, or enabled: false',
-  });
+  reportFault(
+    fault('buildkit-disabled', {
+      message: 'role buildkit installs nothing if it has version without enabled',
+      fix: 'add enabled: true to install it, or enabled: false',
+    }),
+  );
   return false;
 }
 

@@ -61,7 +61,6 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
     archive: { name: 'etcdctl', strip: 1 },
     showsVersion: false,
     isOwn: hasOwnEtcdPrograms,
-    takeoverLevel: 3,
   });
   const openssl = pkg('openssl');
 

@@ -22,9 +22,10 @@ import {
   refused,
   sh,
   sourceFor,
+  takeover,
   unit,
 } from '../../lib/index.ts';
-import { archiveReceipts, minorVersion, takeoverAtLevel } from '../../lib/internal.ts';
+import { archiveReceipts, minorVersion } from '../../lib/internal.ts';
 import { memberFlags } from './flags.ts';
 
 interface Installation {
@@ -52,7 +53,7 @@ export function etcdInstallation({ facts, host, template, check }: Context, vars
       noOtherEtcd(vars.dataDir),
       supportedVersionChange(host.address, vars, sha256, check && vars.afterIntermediate === true),
       ...(minorVersion(vars.version) === '3.7' ? [noV2Entries(host.name)] : []),
-      takeoverAtLevel(3, 'etcd', { of: [binaries, unitFile], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
+      takeover('etcd', { of: [binaries, unitFile], allow: vars.takeOver, isOwn: hasOwnEtcdPrograms }),
       pkg('openssl'),
       etcdAccount(vars.dataDir),
       binaries,

@@ -25,7 +25,6 @@ export const helm = defineRole({
       name: 'helm',
       members: [`linux-${facts.arch}/helm`],
       showsVersion: false,
-      takeoverLevel: 3,
     });
 
     await ensure(release.install());

@@ -2,7 +2,7 @@
 
 import { kubeletConf } from '../../kube/paths.ts';
 import { refused, sh, type sysctls } from '../../lib/index.ts';
-import { findingsOf, listPersistedKeys, refuseMistake, sysctlKey, withFindings } from '../../lib/internal.ts';
+import { fault, findingsOf, listPersistedKeys, refuseFault, sysctlKey, withFindings } from '../../lib/internal.ts';
 import { forwarding, type SysctlVars } from './vars.ts';
 
 type Sysctls = ReturnType<typeof sysctls>;
@@ -26,12 +26,12 @@ export function protectOtherUses(resource: Sysctls, { settings, takeOver }: Sysc
         });
       }
       if (takeOver === true || keys.size === 0 || removed.length < persisted.length) return undefined;
-      return refuseMistake({
-        id: 'role-used-twice',
-        level: 2,
-        message: `sysctl removes ${removed.join(', ')} from ${resource.id}, which another use of the role wrote`,
-        fix: `${nameFix}, or set takeOver: true`,
-      });
+      return refuseFault(
+        fault('role-used-twice', {
+          message: `sysctl removes ${removed.join(', ')} from ${resource.id}, which another use of the role wrote`,
+          fix: `${nameFix}, or set takeOver: true`,
+        }),
+      );
     },
   };
 }

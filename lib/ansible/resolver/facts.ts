@@ -112,7 +112,7 @@ export function findAmbiguousUsers(
       if (fact === undefined || factsOf.every((other) => playOf(other).isUserKnown)) return [];
       const message = `uses the fact ${fact}, which depends on the become, remote_user and environment of a play, so konverge's roles may get another value than Ansible's`;
       const fix = 'pass fromAnsible a playbook whose plays agree on these, or set the var without that fact';
-      return [{ origin, path: [name], host, message, fix, isMistake: true } as const];
+      return [{ origin, path: [name], host, message, fix, isFault: true } as const];
     });
   });
 }

@@ -1,8 +1,8 @@
 // Lets the installed Ansible supply what konverge cannot read itself. It starts only if it is needed.
 
 import { z } from 'zod';
+import { fault, reportFault } from '../../core/faults.ts';
 import { memoize } from '../../core/memoize.ts';
-import { reportMistake } from '../../core/mistakes.ts';
 import { isSecret } from '../../core/secret.ts';
 import { inventoryError } from '../../inventory/problems.ts';
 import { type MapTree, someLeaf, toMapTree, type VarTree } from '../../inventory/tree.ts';
@@ -69,12 +69,12 @@ function readWithPending(
   read: (answers: Answers) => Promise<Reading>,
   sources: FactSources,
 ): Promise<Reading> {
-  const mistakes = findAmbiguousUsers(first, sources);
+  const faults = findAmbiguousUsers(first, sources);
   const readAt = async (progress: Progress): Promise<Reading> => {
     const reading = await read(progress.answers);
     const source: InventorySource = {
       ...reading.source,
-      notes: (loaded) => [...reading.source.notes(loaded), ...mistakes],
+      notes: (loaded) => [...reading.source.notes(loaded), ...faults],
       withFacts: async (hosts, gather) => (await readAt(await resolvePending(progress, hosts, gather, sources))).source,
     };
     return { ...reading, source };
@@ -201,7 +201,7 @@ function refusePluginVars(
   const message = `may come from the vars plugin ${unknown}, but ${failure.message}`;
   const questions = Object.keys(reading.hosts).map((host) => {
     const own = listOwnValues(host, reading, resolution);
-    // Where Ansible is not installed, the mistake below is enough, unless a default would become a known password.
+    // Where Ansible is not installed, the fault below is enough, unless a default would become a known password.
     const isAtRisk = (name: string): boolean =>
       failure.isMissing !== true ||
       someLeaf(sources.schemaDefaults?.(host).get(name) ?? placeholder, ({ value }) => isSecret(value));
@@ -214,12 +214,12 @@ function refusePluginVars(
   });
   const refused = refuseQuestions(questions, failure);
   if (unknown !== '')
-    reportMistake({
-      id: 'ansible-vars-plugin',
-      level: 1,
-      message: `konverge's roles may lack the values of the vars plugin ${unknown}, because ${failure.message}`,
-      fix: failure.fix,
-    });
+    reportFault(
+      fault('ansible-vars-plugin', {
+        message: `konverge's roles may lack the values of the vars plugin ${unknown}, because ${failure.message}`,
+        fix: failure.fix,
+      }),
+    );
   return new Map(
     questions.map(({ host, unset }) => [
       host,

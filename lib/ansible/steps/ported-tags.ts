@@ -1,7 +1,7 @@
 // Finds the tags of a run that Ansible gives to a role which is left out, and that the role's port lacks.
 
 import { errorMessage } from '../../core/errors.ts';
-import { reportMistake } from '../../core/mistakes.ts';
+import { fault, reportFault } from '../../core/faults.ts';
 import { warn } from '../../core/warning.ts';
 import type { Validation } from '../../engine/batch-step.ts';
 import type { RoleOutline } from './events.ts';
@@ -38,12 +38,12 @@ function compareTags(playbook: string, { name, path, uses }: RoleOutline, { play
   const isMissing = (tag: string): boolean => original.has(tag) && !carried.has(tag);
   const port = named[0] === undefined ? 'its port' : `its port ${named[0].role}`;
   const report = (flag: string, tag: string): void =>
-    reportMistake({
-      id: 'ported-tag',
-      level: 1,
-      message: `${flag} tasks of the role ${name}, which ${playbook} leaves out, but not ${port}`,
-      fix: `add .tagged('${tag}') to the port's step, or for some of its tasks, list the tag in its taskTags`,
-    });
+    reportFault(
+      fault('ported-tag', {
+        message: `${flag} tasks of the role ${name}, which ${playbook} leaves out, but not ${port}`,
+        fix: `add .tagged('${tag}') to the port's step, or for some of its tasks, list the tag in its taskTags`,
+      }),
+    );
   const alwaysRuns = named.some(({ own }) => own.includes('always'));
   if (!alwaysRuns) for (const tag of selection.tags.filter(isMissing)) report(`--tags ${tag} selects`, tag);
   if (named.length > 0 && selection.tags.length > 0 && isMissing('always')) report('the tag always selects', 'always');

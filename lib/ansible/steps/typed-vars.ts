@@ -1,6 +1,6 @@
 // Ansible reads `-e wipe=false` as text, which is true in a condition. A step for a role or module gets konverge's value.
 
-import { reportMistake } from '../../core/mistakes.ts';
+import { fault, reportFault } from '../../core/faults.ts';
 import { getAtPath } from '../../core/objects.ts';
 import { isSecret } from '../../core/secret.ts';
 import type { Validation, VarsArgument } from '../../engine/batch-step.ts';
@@ -29,10 +29,10 @@ export function checkUndeclaredFlags({ vars, inventory }: Validation): void {
   if (inventory.source === undefined) return;
   for (const [name, value] of vars.flatMap(listNonText))
     if (toPlainValue(value) === false && listDeclaredValues(inventory, name).length === 0)
-      reportMistake({
-        id: 'false-as-text',
-        level: 1,
-        message: `-e ${name}=false gives Ansible steps the text 'false', for which \`when: ${name}\` is true`,
-        fix: `pass -e '{ ${name}: false }', or declare ${name}: z.boolean() in hosts.ts`,
-      });
+      reportFault(
+        fault('false-as-text', {
+          message: `-e ${name}=false gives Ansible steps the text 'false', for which \`when: ${name}\` is true`,
+          fix: `pass -e '{ ${name}: false }', or declare ${name}: z.boolean() in hosts.ts`,
+        }),
+      );
 }

@@ -10,54 +10,45 @@ import { listInputs, listModuleFolders } from './inputs.ts';
 import { buildOptions } from './options.ts';
 import { type CompilerError, type CompilerOutput, parseCompilerOutput } from './output.ts';
 import { locatePackage, runCompiler } from './tsc.ts';
-import { readTsconfig, type Tsconfig } from './tsconfig.ts';
+import { builtInConfig, readTsconfig, type Tsconfig } from './tsconfig.ts';
 
 export interface Compilation {
   readonly errors: readonly CompilerError[];
   /** The entries of the option `types` that were not found. They may be the cause of the errors. */
   readonly missingTypes: readonly string[];
-  /** The lowest strict level that refuses the errors. */
-  readonly level: 1 | 2;
   readonly inputs: CheckInputs;
 }
 
 /**
  * Checks `entries` and all that they import, under the tsconfig.json at `path`. They need not be among its files.
+ * Without `path`, code may be loosely typed.
  * @throws Error if the check did not run to its end
  */
-export async function compile(path: string, entries: readonly [string, ...string[]]): Promise<Compilation> {
-  const config = await readTsconfig(path, entries[0]);
+export async function compile(
+  folder: string,
+  path: string | undefined,
+  entries: readonly [string, ...string[]],
+): Promise<Compilation> {
+  const config = path === undefined ? builtInConfig(folder) : await readTsconfig(path, entries[0]);
   const registers = entries.map((entry) => join(dirname(entry), 'register.ts')).filter(isAmbient);
   const roots = [...entries, ...registers].filter((file) => existsSync(file));
   const ambient = config.files.filter(isAmbient);
   let result = await check(config, roots, ambient);
   // Code that passes with the newer defaults is not checked again, because the former ones can cause errors too.
-  if (result.errors.length > 0 && dependsOnFormerDefaults(config))
-    result = await check({ ...config, options: { ...formerDefaults, ...config.options } }, roots, ambient);
+  if (result.errors.length > 0 && (path === undefined || dependsOnFormerDefaults(config))) {
+    const loose = await check({ ...config, options: { ...formerDefaults, ...config.options } }, roots, ambient);
+    result = path === undefined ? { ...loose, errors: commonErrors(loose.errors, result.errors) } : loose;
+  }
   return {
     errors: result.errors,
     missingTypes: result.missingTypes,
-    level: result.missingTypes.length === 0 && isCoveredByLevel1(config) ? 1 : 2,
     inputs: listInputs(config, result.files),
   };
 }
 
-/** The check of level 1 honours `noCheck`, follows no `references`, and finds `types` only in `typeRoots` or beside those of Node. */
-function isCoveredByLevel1({
-  folder,
-  isReferenced,
-  options: { noCheck, types = [], typeRoots = [] },
-}: Tsconfig): boolean {
-  const modules = join(findUpwards(folder, 'node_modules/@types/node') ?? folder, 'node_modules');
-  const isFound = (name: string): boolean => {
-    const [packageName] = /^(?:@[^/]+\/)?[^./][^/]*/.exec(name) ?? [];
-    const roots = [modules, join(modules, '@types'), ...typeRoots];
-    return packageName !== undefined && roots.some((root) => existsSync(resolve(folder, root, packageName)));
-  };
-  return (
-    noCheck !== true && isReferenced !== true && types.every((name) => name === 'node' || name === '*' || isFound(name))
-  );
-}
+/** Without `strict`, zod's types make every field optional. So only code that is wrong under both settings is an error. */
+const commonErrors = (errors: readonly CompilerError[], others: readonly CompilerError[]): readonly CompilerError[] =>
+  errors.filter(({ file, position }) => others.some((other) => other.file === file && other.position === position));
 
 /** The defaults up to TypeScript 5. */
 const formerDefaults = { strict: false, types: ['*'] };

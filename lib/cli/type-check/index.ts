@@ -1,9 +1,9 @@
-// Checks the types of the code that a run loads. See docs/reference/strict.md.
+// Checks the types of the code that a run loads. See docs/reference/faults.md.
 
-import { join, relative } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { formatCount } from '../../core/count.ts';
 import { errorMessage } from '../../core/errors.ts';
-import type { Mistake } from '../../core/mistakes.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { findUpwards, packageRoot } from '../program.ts';
 import { openTypeCache } from './cache.ts';
 import type { Compilation } from './compiler.ts';
@@ -12,27 +12,23 @@ import type { CompilerError } from './output.ts';
 
 const maxErrors = 20;
 
-const notChecked = (reason: string, fix: string): readonly Mistake[] => [
-  { id: 'types-not-checked', level: 2, message: `types were not checked: ${reason}; ${fix}` },
+const notChecked = (reason: string, fix: string): readonly Fault[] => [
+  fault('types-not-checked', { message: `types were not checked: ${reason}`, fix }),
 ];
 
-/** Checks these modules and all that they import, with the nearest tsconfig.json at or above `start`. It never rejects. */
-export async function checkTypes(start: string, modules: readonly string[]): Promise<readonly Mistake[]> {
-  const folder = findUpwards(start, 'tsconfig.json');
-  if (folder === undefined)
-    return notChecked(
-      'the project has no tsconfig.json',
-      'add the one in node_modules/konverge/docs/extending/roles.md',
-    );
-  const config = join(folder, 'tsconfig.json');
+/** Checks these modules and all that they import, with the nearest tsconfig.json at or above `start`, if there is one. It never rejects. */
+export async function checkTypes(start: string, modules: readonly string[]): Promise<readonly Fault[]> {
+  const configured = findUpwards(start, 'tsconfig.json');
+  const folder = configured ?? findUpwards(start, 'package.json') ?? resolve(start);
+  const config = configured === undefined ? undefined : join(configured, 'tsconfig.json');
   const [entry, ...others] = modules.filter((file) => /\.[cm]?ts$/.test(file));
   if (entry === undefined) return [];
-  const cache = openTypeCache(folder, [packageRoot, config, entry, ...others]);
+  const cache = openTypeCache(folder, [packageRoot, config ?? '', entry, ...others]);
   if (cache.hasPassed()) return [];
   try {
     const startedAt = Date.now();
     const { compile } = await import('./compiler.ts');
-    const compilation = await compile(config, [entry, ...others]);
+    const compilation = await compile(folder, config, [entry, ...others]);
     if (compilation.errors.length > 0) return describeErrors(compilation);
     cache.recordPass(compilation.inputs, startedAt);
     return [];
@@ -41,7 +37,7 @@ export async function checkTypes(start: string, modules: readonly string[]): Pro
   }
 }
 
-function describeErrors({ errors, missingTypes, level }: Compilation): readonly Mistake[] {
+function describeErrors({ errors, missingTypes }: Compilation): readonly Fault[] {
   const rest = errors.length - maxErrors;
   const more = { message: formatCount(rest, 'more type error'), fix: 'run npx tsc to list them' };
   const missing = {
@@ -52,10 +48,10 @@ function describeErrors({ errors, missingTypes, level }: Compilation): readonly 
     ...errors.slice(0, maxErrors).map(describeError),
     ...(rest > 0 ? [more] : []),
     ...(missingTypes.length > 0 ? [missing] : []),
-  ].map((text): Mistake => ({ id: 'type-error', level, ...text }));
+  ].map((text) => fault('type-error', text));
 }
 
-function describeError({ file = '', position, code, message }: CompilerError): Omit<Mistake, 'id' | 'level'> {
+function describeError({ file = '', position, code, message }: CompilerError): Omit<Fault, 'id'> {
   const at = [relative('.', file), position].filter(Boolean).join(':');
   const hint = findHint(message);
   if (hint !== undefined) return { at, message: `${hint.message} (${code})`, fix: hint.fix };

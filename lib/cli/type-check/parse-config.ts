@@ -11,7 +11,6 @@ const compilerOptions = z.looseObject({
   customConditions: names,
   lib: names,
   module: z.string().optional(),
-  noCheck: z.boolean().optional(),
   paths: z.record(z.string(), z.array(z.string())).optional(),
   rootDirs: names,
   typeRoots: names,

@@ -1,6 +1,6 @@
 // Reads a project's tsconfig.json.
 
-import { readFileSync, statSync } from 'node:fs';
+import { globSync, readFileSync, statSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
@@ -14,10 +14,14 @@ export interface Tsconfig {
   readonly pathsFolder: string;
   /** The source files that it includes. */
   readonly files: readonly string[];
-  /** Whether it was found through the `references` of another one. */
-  readonly isReferenced?: boolean;
   /** All configuration files that were read. */
   readonly configFiles: readonly string[];
+}
+
+/** For a project without a tsconfig.json. Like an empty one, it includes the sources below `folder`, which may declare types. */
+export function builtInConfig(folder: string): Tsconfig {
+  const files = globSync('**/*.{ts,mts,cts}', { cwd: folder, exclude: ['**/node_modules'] });
+  return { folder, options: {}, pathsFolder: folder, files: files.map((file) => join(folder, file)), configFiles: [] };
 }
 
 /**
@@ -39,7 +43,7 @@ export async function readTsconfig(path: string, source: string, visited = new S
     if (visited.has(file) || !source.startsWith(`${dirname(file)}/`) || !isFile(file)) continue;
     const referenced = await readTsconfig(file, source, visited);
     configFiles.push(...referenced.configFiles);
-    if (referenced.files.includes(source)) return { ...referenced, configFiles, isReferenced: true };
+    if (referenced.files.includes(source)) return { ...referenced, configFiles };
   }
   return own;
 }

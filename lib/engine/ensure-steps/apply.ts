@@ -3,6 +3,7 @@ import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { effectOf, type Outcome } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { guardPriorChanges } from '../apply-signature.ts';
+import { forResource } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
 import { createWriter, type LostCommand, type WriterSession } from '../writer.ts';
@@ -74,7 +75,9 @@ async function applyWithRetry(
   Object.assign(writer, runAccess(context, item));
 
   try {
-    const out = await resource.apply(writer, state, guardPriorChanges(resource, prior, state));
+    const out = await forResource(resource, () =>
+      resource.apply(writer, state, guardPriorChanges(resource, prior, state)),
+    );
     const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
     try {
       if (item.probeError === undefined) setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));
@@ -134,7 +137,7 @@ async function reprobeAfterLoss({ context }: EnsureCall, item: Item, toReprobe: 
 
 /** Judges an unfinished apply by the new state. Returns undefined if it must be repeated. */
 function concludeAfterLoss(
-  { context, prior }: EnsureCall,
+  { prior }: EnsureCall,
   { resource, state }: Item,
   lost: LostCommand | undefined,
   error: KonvergeError,
@@ -142,7 +145,7 @@ function concludeAfterLoss(
   const differs = resource.diff(state, prior).length > 0;
   if (lost?.runsOnce === true) {
     if (differs) throw error.with({ touched: true });
-    reportUnknownResult(context, resource, error);
+    reportUnknownResult(resource, error);
   } else if (lost !== undefined) assertNoFailure(resource, lost, differs);
 
   if (differs) return undefined;

@@ -9,6 +9,7 @@ import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts
 import { ancestorsOf } from '../../resources/files/path-ancestors.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
+import { refusalOf } from '../fault-scope.ts';
 import { type BatchedSave, type EnsureCall, type Item, positionOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
 
@@ -102,7 +103,7 @@ function describeWrite(
 ): BatchedWrite | undefined {
   try {
     const write = batchableOf(resource)?.describe(state, prior);
-    if (write === undefined || resource.refuse?.(state) !== undefined) return undefined;
+    if (write === undefined || refusalOf(resource, state) !== undefined) return undefined;
     if (resource.diff(state, prior).length === 0) return { isAsProbed: write.isAsProbed };
 
     const { command, after } = write;

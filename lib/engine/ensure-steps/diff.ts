@@ -1,5 +1,6 @@
 import { asKonvergeError } from '../../core/errors.ts';
 import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
+import { forResource, refusalOf } from '../fault-scope.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf, runAccess } from './call.ts';
 import { repeatAfterLoss } from './lost-command.ts';
@@ -45,7 +46,7 @@ function listChanges({ context, prior }: EnsureCall, { resource, state }: Item):
 async function listChangesAgain(call: EnsureCall, item: Item): Promise<readonly Change[]> {
   const remaining = [...itemsFrom(call, item)];
   setStates(remaining, await reprobe(call.context, resourcesOf(remaining)));
-  const refusal = item.resource.refuse?.(item.state);
+  const refusal = refusalOf(item.resource, item.state);
   if (refusal !== undefined) throw refusal;
   return listChanges(call, item);
 }
@@ -63,7 +64,7 @@ async function explainChanges(
   const reader = { ...createWriter(context.session, [], () => {}), ...runAccess(context, item) };
   const run = { check: context.check, earlier: context.conflicts?.listChanged() ?? [] };
   const explain = resource.explain.bind(resource, reader, changes, run);
-  const explained = await repeatAfterLoss(explain).catch((error: unknown) => {
+  const explained = await forResource(resource, () => repeatAfterLoss(explain)).catch((error: unknown) => {
     throw asKonvergeError(error).with({ touched: false });
   });
   return explained.length === 0 ? changes : explained;

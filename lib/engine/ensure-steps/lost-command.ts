@@ -1,12 +1,12 @@
 // Decides what follows an apply that has lost its connection. See "Connections" in docs/internals.md.
 
 import { asKonvergeError, connectionLost, type KonvergeError } from '../../core/errors.ts';
-import { isRefused } from '../../core/mistakes.ts';
+import { failsNow, fault, toDetails } from '../../core/faults.ts';
 import { type AnyResource, effectOf, type Outcome } from '../../resources/contract.ts';
 import { lostFailure } from '../../resources/incomplete-output.ts';
 import { traitsOf } from '../../resources/traits.ts';
+import { forResource } from '../fault-scope.ts';
 import type { LostCommand } from '../writer.ts';
-import type { EnsureContext } from './call.ts';
 
 /** The exit code of a script that SIGPIPE has ended, because it printed after the loss. */
 const brokenPipeCode = 141;
@@ -23,16 +23,16 @@ export function assertNoFailure(resource: AnyResource, lost: LostCommand, differ
   throw lostFailure(what, code);
 }
 
-/** Reports a user's script whose check passes, but whose result was not seen. @throws `error` in a strict project */
-export function reportUnknownResult(context: EnsureContext, resource: AnyResource, error: KonvergeError): void {
-  const mistake = { id: 'result-unknown', level: 3 } as const;
+/** For a user's script whose check passes, but whose result was not seen. @throws `error`, unless the fault is lifted */
+export function reportUnknownResult(resource: AnyResource, error: KonvergeError): void {
   // A handler's probe reads a record that only its success writes.
-  if (traitsOf(resource).isHandler === true || resource.acceptedNotes?.includes(mistake.id)) return;
-  if (isRefused(mistake)) {
-    const fix = `its \`unless\` passes, so check its effect on the host; if it is meant to end the connection, accept ${mistake.id}`;
-    throw error.with({ fix, touched: true });
-  }
-  context.note?.(`the result of ${resource.id} was lost with the connection; its \`unless\` passes`, mistake.id);
+  if (traitsOf(resource).isHandler === true) return;
+
+  const unknown = fault('result-unknown', {
+    message: `the result of ${resource.id} was lost with the connection`,
+    fix: 'its `unless` passes, so check its effect on the host; if it is meant to end the connection, accept result-unknown',
+  });
+  if (forResource(resource, () => failsNow(unknown))) throw error.with({ ...toDetails(unknown), touched: true });
 }
 
 /** The outcome of an apply that has converged but not returned. Only a role that needs the value fails. */

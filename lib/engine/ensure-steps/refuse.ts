@@ -1,6 +1,7 @@
 import type { KonvergeError } from '../../core/errors.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { refuseLegacyApply } from '../apply-signature.ts';
+import { refusalOf } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { findChangesForRoot, predictChanges, type UnprivilegedUser } from '../without-root.ts';
 import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './call.ts';
@@ -14,7 +15,7 @@ export async function throwIfAnyRefused(call: EnsureCall): Promise<void> {
 }
 
 export function throwIfRefused(context: EnsureContext, { resource, state }: Item): void {
-  const refusal = resource.refuse?.(state);
+  const refusal = refusalOf(resource, state);
   if (refusal !== undefined) reportAndThrow(context, resource, refusal);
 }
 

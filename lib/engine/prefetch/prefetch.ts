@@ -1,6 +1,7 @@
 // Fetches the probe results of many roles in a few round trips, so that up-to-date roles need none of their own.
 
 import { yieldToEventLoop } from '../../core/async.ts';
+import { inFaultScope } from '../../core/faults.ts';
 import { groupBy } from '../../core/objects.ts';
 import type { HostView } from '../../inventory/types.ts';
 import type { Context, HostHandle } from '../../play/role.ts';
@@ -66,7 +67,7 @@ async function prefetchSteps(run: RunState, connected: ConnectedHost, steps: rea
   const generation = run.probeCache.generation();
   const queue: Queue = { probes: [], connections: new Set() };
   for (const step of steps) {
-    queueProbes(run, connected, step, queue).catch(() => undefined);
+    inFaultScope({ isSpeculative: true }, () => queueProbes(run, connected, step, queue)).catch(() => undefined);
     await yieldToEventLoop();
   }
   for (;;) {

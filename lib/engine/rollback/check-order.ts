@@ -1,7 +1,6 @@
 // Finds a check that passes only because nothing has loaded the changed file yet.
 
-import { refused } from '../../core/errors.ts';
-import { isRefused, type Mistake, reportMistake } from '../../core/mistakes.ts';
+import { type Fault, fault, refuseFault, reportFault } from '../../core/faults.ts';
 import { type AnyResource, effectOf } from '../../resources/contract.ts';
 import { restorablePaths } from '../../resources/handlers/rollback.ts';
 import { triggersOf } from '../../resources/handlers/watch.ts';
@@ -10,9 +9,10 @@ import { isRestorable, undoOf } from '../../resources/rollback/undo.ts';
 import { findGroups } from '../../resources/rollback/with-rollback.ts';
 import { unitUseProbe } from '../../resources/services/idle-unit.ts';
 import { type EnsureCall, type Item, resourcesOf } from '../ensure-steps/call.ts';
+import { forResource } from '../fault-scope.ts';
 import { parseProbeResult, resourceTitle } from '../results.ts';
 
-const mistake: Pick<Mistake, 'id' | 'level'> = { id: 'check-before-handler', level: 5 };
+const checkBeforeHandler = (details: Omit<Fault, 'id'>): Fault => fault('check-before-handler', details);
 
 /** Other changes, such as those of a firewall or of authorized keys, take effect without a handler. */
 const writesFiles = (resource: AnyResource): boolean => restorablePaths(resource).length > 0;
@@ -32,7 +32,7 @@ interface UnloadedFile {
 
 /**
  * Returns a check to call on each `ensure` of one role on one host. It needs no state of the host. A `waitFor` does not
- * count as a check, because it may test the file itself. @throws BadInput if the project refuses the mistake
+ * count as a check, because it may test the file itself. @throws BadInput unless the fault is lifted
  */
 export function createOrderCheck(): (resources: readonly AnyResource[]) => void {
   const files: UnloadedFile[] = [];
@@ -42,12 +42,12 @@ export function createOrderCheck(): (resources: readonly AnyResource[]) => void 
     for (const { first, last } of findGroups(resources)) files.push(...listUnloadedFiles(resources.slice(first, last)));
     handlers.push(...resources.filter((resource) => triggersOf(resource).length > 0));
 
-    // A mistake is reported once, so that a role that catches it can go on.
+    // A fault is reported once, so that a role that catches it can go on.
     for (const entry of files.splice(0)) {
       // An `onChange` cannot be moved into the group, and often follows the deployment of static pages.
       const watcher = listWatchers(entry.file, handlers).find((each) => entry.hasLoginCheck || isRestorable(each));
       if (watcher === undefined) files.push(entry);
-      else reportMistake(describeOrder(entry, watcher));
+      else forResource(watcher, () => reportFault(describeOrder(entry, watcher)));
     }
   };
 }
@@ -61,15 +61,15 @@ function listUnloadedFiles(members: readonly AnyResource[]): readonly UnloadedFi
     .map((file) => ({ file, hasLoginCheck }));
 }
 
-const describeOrder = ({ file, hasLoginCheck }: UnloadedFile, watcher: AnyResource): Mistake => ({
-  ...mistake,
-  message: `${hasLoginCheck ? 'loginCheck' : 'httpCheck'} cannot test ${resourceTitle(file)}, because ${resourceTitle(watcher)} loads it only after the check`,
-  fix: 'put the `service` that loads the file into the same withRollback, between the file and the check',
-});
+const describeOrder = ({ file, hasLoginCheck }: UnloadedFile, watcher: AnyResource): Fault =>
+  checkBeforeHandler({
+    message: `${hasLoginCheck ? 'loginCheck' : 'httpCheck'} cannot test ${resourceTitle(file)}, because ${resourceTitle(watcher)} loads it only after the check`,
+    fix: 'put the `service` that loads the file into the same withRollback, between the file and the check',
+  });
 
 /**
  * Finds a changed file of a group with a `loginCheck` whose services are not running. Call it right before the login,
- * because an earlier change may start them. @throws Refused if the project refuses the mistake
+ * because an earlier change may start them. @throws Refused unless the fault is lifted
  */
 export async function checkWatchersRan(call: EnsureCall, members: readonly Item[]): Promise<void> {
   const { context, prior } = call;
@@ -86,8 +86,8 @@ export async function checkWatchersRan(call: EnsureCall, members: readonly Item[
 
     const message = `loginCheck cannot test ${resourceTitle(file)}, because ${resourceTitle(idle)} is not running, and loads it only at its next start`;
     const fix = "set running: true; for a unit that this host does not use, disable it and set running: 'any'";
-    if (isRefused(mistake)) throw refused(message, { fix });
-    context.note?.(`${message}; ${fix}`, mistake.id);
+    const refusal = forResource(idle, () => refuseFault(checkBeforeHandler({ message, fix })));
+    if (refusal !== undefined) throw refusal;
   }
 }
 

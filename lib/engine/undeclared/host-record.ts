@@ -118,7 +118,7 @@ export class HostRecord {
     const { entries, absentKeys } = this.declarations;
     const undeclared = this.declarations
       .conclude()
-      .filter(({ type, name }) => ![`${type} ${name}`, `${this.#owner.host}: ${type} ${name}`].some(isAccepted));
+      .filter(({ type, name }) => !isAccepted(`${type} ${name}`, this.#owner.host));
     if (undeclared.length === 0) return [];
 
     const others = this.#record.readOthers();

@@ -1,5 +1,5 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
-import { refuseMistake } from '../../core/mistakes.ts';
+import { fault, refuseFault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { sshdRefusesLocked } from './sshd-findings.ts';
 
@@ -37,10 +37,10 @@ export function passwordLockoutError(name: string, findings: readonly string[]):
   const [, found] = Object.entries(lockEffects).find(([use]) => findings.includes(use)) ?? [];
   if (found === undefined) return undefined;
 
-  return refuseMistake({
-    id: 'login-locked',
-    level: 5,
-    message: `this run locks the password of its own login ${name}, who ${found.effect}`,
-    fix: `${found.fix}, or ${loginFix}`,
-  });
+  return refuseFault(
+    fault('login-locked', {
+      message: `this run locks the password of its own login ${name}, who ${found.effect}`,
+      fix: `${found.fix}, or ${loginFix}`,
+    }),
+  );
 }

@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type KonvergeError, probeFailed, refused } from '../../core/errors.ts';
-import { isRefused, refuseMistake } from '../../core/mistakes.ts';
+import { refuseFault } from '../../core/faults.ts';
 import { findConvertedObject, reportConvertedObject } from '../../core/object-text.ts';
 import { captureStack, findUserLine } from '../../core/stack.ts';
 import { sh } from '../../script/sh.ts';
@@ -9,7 +9,6 @@ import { type BatchedWrite, withBatchedWrite } from '../batched-write.ts';
 import type { Change, Probe, Resource, ResourceTraits, RestartTrigger, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { toWrite } from '../needs-root.ts';
-import { type Note, notesFrom } from '../note-ids.ts';
 import { parseOrThrow } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
 import { hasPrivacy, hasState } from './as-probed.ts';
@@ -102,23 +101,18 @@ export function editResource(kind: string, path: string, name: string, part: Par
   checkValidator(`${kind} ${path}`, part.validate);
   const desired: Edit = { ...part, edit: (before) => editInEncoding(before, part.edit) };
 
-  const exposure = secretInPublicFile(path);
   const isExposed = (state: TextState): boolean =>
     part.isSecret === true && part.mode === undefined && state.type === 'file' && !isPrivateFile(state);
-  // Below its strict level it is a note of the resource, which `acceptNotes` can hide.
-  const notes = (state: TextState): readonly Note[] =>
-    isExposed(state) ? [{ id: exposure.id, text: `${exposure.message}; ${exposure.fix}` }] : [];
 
   const resource: Resource<TextState> = {
     ...kindWithTraits(kind, { paths: 'edit', ...part.traits }),
     id: `${path}: ${name}`,
     needsRoot: () => toWrite(target),
-    probe: { ...textProbe(target), ...(part.isSecret === true && notesFrom(notes)) },
+    probe: textProbe(target),
     diff: (state) => editChanges(state, desired),
     apply: (host, state) => applyEdit(host, target, desired, state),
     refuse: (state) =>
-      encodingError(target, state, part) ??
-      (isExposed(state) && isRefused(exposure) ? refuseMistake(exposure) : undefined),
+      encodingError(target, state, part) ?? (isExposed(state) ? refuseFault(secretInPublicFile(path)) : undefined),
     evidence: withClaims(part.evidence ?? evidenceOf([kind, target, name], [target]), () => [
       // An edit that only removes or changes lines accepts a missing file.
       {

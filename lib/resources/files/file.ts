@@ -2,7 +2,6 @@ import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
-import { reportMistake } from '../../core/mistakes.ts';
 import { isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import type { LocalPath } from '../../local/role-files.ts';
@@ -81,7 +80,6 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   const { content, digest, shown } = resolveContent(path, options, desired.mode);
   checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
-  if (isHidden && options.mode === undefined) reportMistake({ ...secretInPublicFile(path), at: findCurrentLine() });
 
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
@@ -102,6 +100,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       ...(options.replace === false && { subjects: [initialFileSubject(target)] }),
     }),
     id: path,
+    ...(isHidden && options.mode === undefined && { faults: [{ ...secretInPublicFile(path), at: findCurrentLine() }] }),
     needsRoot: (changes) => toManageFile(target, options, changes),
     probe: withAccessNotes({ script, parse: parseFileState }, target, desired),
     diff(state, prior) {

@@ -3,7 +3,7 @@ import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { type Note, notesFrom, notesOf, withId } from '../note-ids.ts';
+import { notesFrom, type Remark, remarksOf, withId } from '../note-ids.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState, textOf } from './edit.ts';
 import { dialectOf } from './ini-dialects.ts';
@@ -95,8 +95,8 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
   });
 
-  const notes = (state: TextState): readonly Note[] => [
-    ...notesOf(resource.probe, state),
+  const notes = (state: TextState): readonly Remark[] => [
+    ...remarksOf(resource.probe, state),
     ...withId(
       'ini-other-lines',
       listIniNotes(textOf(state), edit).map((note) => `ini ${path}: ${note}`),

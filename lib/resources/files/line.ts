@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { formatCount } from '../../core/count.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { reportMistake } from '../../core/mistakes.ts';
+import { fault, reportFault } from '../../core/faults.ts';
 import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
@@ -30,7 +30,7 @@ export interface LineOptions extends PartOptions {
   readonly match?: RegExp;
   /**
    * Which matches are replaced. `last` keeps the others, as Ansible's `lineinfile` does, and so does `first`. The default
-   * acts as `all`, but removing the active lines of other keys is then a probable mistake.
+   * acts as `all`, but removing the active lines of other keys is then a fault.
    */
   readonly replace?: 'all' | 'first' | 'last';
   /** Inserts a new line below the last match. Default: at the end of the file. */
@@ -125,12 +125,12 @@ function reportOtherKeys(path: string, lines: readonly TextLine[], desired: stri
   const hasOtherKey = (body = ''): boolean => isActive(body) && keyOf(body) !== keyOf(desired);
   const numbers = replaced.filter((index) => hasOtherKey(lines[index]?.body)).map((index) => index + 1);
   if (replaced.length < 2 || numbers.length === 0) return;
-  reportMistake({
-    id: 'line-removes-other-keys',
-    level: 2,
-    message: `line ${path}: ${placement.match} also removes ${formatCount(numbers.length, 'active line')} with another key, starting at line ${numbers[0]}`,
-    fix: "make `match` end after the key; or set replace: 'last' to replace only the last match, as Ansible does, or replace: 'all' to remove the lines",
-  });
+  reportFault(
+    fault('line-removes-other-keys', {
+      message: `line ${path}: ${placement.match} also removes ${formatCount(numbers.length, 'active line')} with another key, starting at line ${numbers[0]}`,
+      fix: "make `match` end after the key; or set replace: 'last' to replace only the last match, as Ansible does, or replace: 'all' to remove the lines",
+    }),
+  );
 }
 
 /** The rest of a continued line would become a line of its own, which a shell would run as a command. */

@@ -1,6 +1,6 @@
 // The rules for files that may hold a secret: which old text a diff shows, and when a secret would be readable by all.
 
-import type { Mistake } from '../../core/mistakes.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { mask } from '../../core/secret-conversions.ts';
 import type { Change } from '../contract.ts';
 import type { PathState } from './path-probe.ts';
@@ -27,12 +27,8 @@ function omitCommonLines(text: string, other: string): string {
 }
 
 /** A secret in a public file whose mode the author has not named. A private default could lock its service out. */
-export const secretInPublicFile = (
-  path: string,
-  fix = 'set mode, for example to 0o640',
-): Mistake & { readonly fix: string } => ({
-  id: 'secret-in-public-file',
-  level: 3,
-  message: `${path} contains a secret, and every user can read it`,
-  fix,
-});
+export const secretInPublicFile = (path: string, fix = 'set mode, for example to 0o640'): Fault =>
+  fault('secret-in-public-file', {
+    message: `${path} contains a secret, and every user can read it`,
+    fix,
+  });

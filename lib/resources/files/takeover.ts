@@ -1,7 +1,7 @@
 // The rule for replacing a file that is somebody's work. See docs/extending/built-in-roles.md.
 
 import type { KonvergeError } from '../../core/errors.ts';
-import { refuseMistake } from '../../core/mistakes.ts';
+import { fault, refuseFault } from '../../core/faults.ts';
 import { getOwn } from '../../core/objects.ts';
 import { named } from '../../script/sections.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
@@ -17,7 +17,7 @@ import { baseName, parentDir } from './paths.ts';
 export interface TakeoverOptions {
   /** The resources that write whole files, such as `file`, `unit`, `download` and `archive`. */
   readonly of: readonly AnyResource[];
-  /** Allows the replacement in a strict project. Pass the role's var `takeOver`, which the refusal names. */
+  /** Allows the replacement. Pass the role's var `takeOver`, which the refusal names. */
   readonly allow?: boolean | undefined;
   /** Shell patterns of files that lose their effect when the files of `of` first become konverge's. */
   readonly supersedes?: Script | undefined;
@@ -37,8 +37,8 @@ export const copiesDir = `${rootStateDir}/replaced`;
 const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
 
 /**
- * Protects existing files that are neither konverge's nor a package's unchanged default. A strict project is refused
- * unless `allow` is set. Otherwise each file is copied to /var/lib/konverge/replaced, and a note names the copy. Put it
+ * Protects existing files that are neither konverge's nor a package's unchanged default. It refuses the host
+ * unless `allow` is set. With it, each file is copied to /var/lib/konverge/replaced, and a note names the copy. Put it
  * first in the `ensure` call.
  * @example
  * ```ts
@@ -47,15 +47,6 @@ const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
  * ```
  */
 export function takeover(name: string, options: TakeoverOptions): Resource<readonly ForeignFile[]> {
-  return takeoverAtLevel(2, name, options);
-}
-
-/** A built-in role that has gained the check later is refused only from a higher strict level. */
-export function takeoverAtLevel(
-  level: 2 | 3,
-  name: string,
-  options: TakeoverOptions,
-): Resource<readonly ForeignFile[]> {
   const contents = Object.fromEntries(
     options.of.flatMap(listFiles).flatMap(({ path, content }) => (content === undefined ? [] : [[path, content]])),
   );
@@ -69,7 +60,7 @@ export function takeoverAtLevel(
       parse: (out) => parseForeignFiles(out.toString(), contents),
       notes: (files) => files.map(({ path, copy }) => `the previous ${path} is kept as ${copy}`),
     },
-    refuse: (found) => (options.allow === true ? undefined : foreignFilesError(level, name, options.of, found)),
+    refuse: (found) => (options.allow === true ? undefined : foreignFilesError(name, options.of, found)),
     diff: (files) =>
       files.flatMap(({ path, isCopied }) =>
         isCopied ? [] : { path: `back up ${path} (not written by konverge)`, isDetail: true },
@@ -82,7 +73,6 @@ export function takeoverAtLevel(
 }
 
 function foreignFilesError(
-  level: 2 | 3,
   name: string,
   resources: readonly AnyResource[],
   found: readonly ForeignFile[],
@@ -97,12 +87,12 @@ function foreignFilesError(
 
   const describe = (verb: string, some: readonly string[]): readonly string[] =>
     some.length === 0 ? [] : [`${verb} files that konverge did not write: ${some.join(', ')}`];
-  return refuseMistake({
-    id: 'foreign-file',
-    level: replaced.length === 0 ? 3 : level,
-    message: `${name} ${[...describe('replaces', replaced), ...describe('hides', hidden)].join('; it ')}`,
-    fix: `move the settings that you need to the vars, and set takeOver: true; copies are kept in ${copiesDir}`,
-  });
+  return refuseFault(
+    fault('foreign-file', {
+      message: `${name} ${[...describe('replaces', replaced), ...describe('hides', hidden)].join('; it ')}`,
+      fix: `move the settings that you need to the vars, and set takeOver: true; copies are kept in ${copiesDir}`,
+    }),
+  );
 }
 
 export const listFiles = (resource: AnyResource): readonly PathClaim[] =>

@@ -72,7 +72,10 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
 
   const ownership = resolveTreeOwnership(path, options);
   const isExcluded = exclusionMatcher([...exclude, `/${stagingName}`]);
-  const { entries, digest } = localTree(`tree ${path}`, options.from, { isExcluded, followLinks: links === 'follow' });
+  const { entries, digest, faults } = localTree(`tree ${path}`, options.from, {
+    isExcluded,
+    followLinks: links === 'follow',
+  });
   const desired: DesiredTree = { ...ownership, dest, entries, prune, isExcluded };
   // Only with `prune` does the mtime of a directory show a change of this resource, a removal.
   const watched = entries
@@ -82,6 +85,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
   return {
     ...kindWithTraits('tree', { paths: 'sync', needsStamp: true, subjects: listSubjects(desired) }),
     id: path,
+    faults,
     needsRoot: () => toWriteIn(dest, options),
     probe: treeProbe(dest, { entries, prune, exclude }),
     diff: (state, { unprivilegedUid }) => planTree({ ...desired, unprivilegedUid }, state).changes,

@@ -1,6 +1,6 @@
-// Judges the packages that a transaction removes: a probable mistake if the run needs one, and otherwise a note.
+// Judges the packages that a transaction removes: a fault if the run needs one, and otherwise a note.
 
-import { type Mistake, refuseMistake } from '../../core/mistakes.ts';
+import { type Fault, fault, refuseFault } from '../../core/faults.ts';
 import type { Change, DeclaredPackage, Reader } from '../contract.ts';
 import { hasRpmArchitecture } from './architecture.ts';
 import { listRemovals, type PlannedPackage } from './package-plan.ts';
@@ -15,7 +15,7 @@ export const installing = (names: readonly string[]): string => `installing ${na
  * Checks the removals among `changes`, and returns the changes.
  * @param action - such as `installing nginx`
  * @param named - the installed packages that the action is meant to remove
- * @throws Refused if the project refuses the mistake
+ * @throws Refused unless the fault is lifted
  */
 export async function checkRemovals(
   host: Reader,
@@ -41,7 +41,7 @@ export async function checkRemovals(
     return named.includes(name) || (providers.length > 0 && providers.every((provider) => gone.includes(provider)));
   };
   const lost = declared.filter((item) => !item.isAbsent && isLost(item));
-  if (lost.length > 0) report(declaredMistake(action, lost));
+  if (lost.length > 0) report(declaredFault(action, lost));
 
   const accountedFor = [
     ...lost.flatMap(({ name }) => resolve(name, state, true)),
@@ -49,7 +49,7 @@ export async function checkRemovals(
   ];
   const others = sideEffects.filter((name) => !accountedFor.includes(name));
   const vital = others.filter((name) => vitalPackages.includes(name));
-  if (vital.length > 0) report(vitalMistake(action, vital));
+  if (vital.length > 0) report(vitalFault(action, vital));
 
   const rest = others.filter((name) => !vital.includes(name));
   if (rest.length > 0)
@@ -70,26 +70,22 @@ function listGone(removals: readonly PlannedPackage[], { packages }: PackageStat
 const resolve = (name: string, { packages }: PackageState, byProvides: boolean): readonly string[] =>
   packages.filter(({ provides }) => (byProvides ? provides.includes(name) : provides[0] === name)).map(nameInPlans);
 
-type RemovalMistake = Mistake & { readonly fix: string };
-
-function report(mistake: RemovalMistake): void {
-  const refusal = refuseMistake(mistake);
+function report(found: Fault): void {
+  const refusal = refuseFault(found);
   if (refusal !== undefined) throw refusal;
 }
 
-const declaredMistake = (action: string, lost: readonly DeclaredPackage[]): RemovalMistake => ({
-  id: 'declared-package-removed',
-  level: 3,
-  message: `${action} removes ${lost.map(({ name, role }) => `${name}, which role ${role} declares`).join(', and ')}`,
-  fix: 'the host cannot satisfy both declarations, so remove one of them',
-});
+const declaredFault = (action: string, lost: readonly DeclaredPackage[]): Fault =>
+  fault('declared-package-removed', {
+    message: `${action} removes ${lost.map(({ name, role }) => `${name}, which role ${role} declares`).join(', and ')}`,
+    fix: 'the host cannot satisfy both declarations, so remove one of them',
+  });
 
-const vitalMistake = (action: string, names: readonly string[]): RemovalMistake => ({
-  id: 'vital-package-removed',
-  level: 3,
-  message: `${action} removes ${names.join(', ')}, which konverge needs to manage the host`,
-  fix: 'choose another package, or accept vital-package-removed if this one takes its place',
-});
+const vitalFault = (action: string, names: readonly string[]): Fault =>
+  fault('vital-package-removed', {
+    message: `${action} removes ${names.join(', ')}, which konverge needs to manage the host`,
+    fix: 'choose another package, or accept vital-package-removed if this one takes its place',
+  });
 
 const declareAbsent = (names: readonly string[]): string =>
   `if that is intended, declare pkgAbsent([${names.map((name) => `'${name}'`).join(', ')}])`;

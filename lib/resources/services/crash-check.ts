@@ -18,15 +18,16 @@ export const crashCheck = (host: Writer, { unit, user, restarts }: StartedServic
     user === undefined ? sh`` : selectUserManager(user),
     sh`systemctl show -p LoadState,ActiveState,SubState,Result,NRestarts -- ${unit}`,
   ),
-  report(output) {
-    const crash = describeCrash(output, restarts);
-    if (crash === undefined) return;
+  judge(output) {
+    const crash = describeCrash(output.toString(), restarts);
+    if (crash === undefined) return [];
 
     const advice = `the cause is in the journal (${journalCommand(unit, user)} on the host)`;
     host.note?.(
       `${unit} did not stay up after this run started or reloaded it: ${crash}; ${advice}`,
       'service-crashed',
     );
+    return [];
   },
 });
 

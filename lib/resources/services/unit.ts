@@ -1,5 +1,4 @@
 import { badInput, commandFailed, refused } from '../../core/errors.ts';
-import { reportMistake } from '../../core/mistakes.ts';
 import { isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import { warn } from '../../core/warning.ts';
@@ -52,12 +51,9 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
   }
 
   const path = unitPath(name, dropIn);
-  if (isSecret(content)) {
-    // A private unit file would not help, because systemd shows its settings to every user.
-    const fix =
-      'write the secret with file() and mode 0o600, and name that file in EnvironmentFile= or LoadCredential=';
-    reportMistake({ ...secretInPublicFile(path, fix), at: findCurrentLine() });
-  }
+  // A private unit file would not help, because systemd shows its settings to every user.
+  const secretFix =
+    'write the secret with file() and mode 0o600, and name that file in EnvironmentFile= or LoadCredential=';
 
   const unitFile = file(path, { content, mode: 0o644 });
   // The mask occupies the path of the unit file, so the file is absent after unmasking.
@@ -67,6 +63,7 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
   return {
     ...kindWithTraits('unit', { paths: 'write', hasOneContent: true }),
     id: unitFileName(name, dropIn),
+    ...(isSecret(content) && { faults: [{ ...secretInPublicFile(path, secretFix), at: findCurrentLine() }] }),
     needsRoot: onlyRootCan('write system units'),
     probe: {
       ...unitProbe(name, unitFile),

@@ -3,7 +3,7 @@ import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, isAtLeast } from '../../../../lib/internal.ts';
 import { fieldOfFlag, getKubeletSettings, type KubeletSettings } from '../../../core/kubelet-settings.ts';
 import { nodeLabels, taints } from '../../../core/labels.ts';
-import { at, error, hasError, mistake, note } from '../../../core/problems.ts';
+import { at, error, fault, hasError, note } from '../../../core/problems.ts';
 import {
   asNote,
   between,
@@ -229,7 +229,7 @@ const checkDefaultThresholds: Check = ({ get, pathOf }, version) => {
   const canMerge = !isFlag && isAtLeast(version, '1.33');
   const merge = canMerge ? 'set kubeadm.kubelet.mergeDefaultEvictionSettings: true, or ' : '';
   const message = `turns off the kubelet's default thresholds for ${lost.join(', ')}`;
-  return at(path, mistake('eviction-defaults', message, `${merge}list them, with 0% for one that is meant to be off`));
+  return at(path, fault('eviction-defaults', message, `${merge}list them, with 0% for one that is meant to be off`));
 };
 
 const checkShutdown: Check = ({ get, pathOf }) => {

@@ -2,7 +2,7 @@ import { usesV1beta4 } from '../../../../kube/kubeadm/config.ts';
 import { issuerFlag, splitFlagValues } from '../../../../kube/kubeadm/repeated-flags.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../../../lib/internal.ts';
-import { at, error, mistake } from '../../../core/problems.ts';
+import { at, error, fault } from '../../../core/problems.ts';
 import type { FlagSet } from './flags.ts';
 
 /** The first patch releases whose kubeadm keeps the order of repeated flags: kubernetes/kubernetes#135400. */
@@ -32,7 +32,7 @@ function checkIssuers(issuers: readonly string[], version: string): Problem | un
   if (new Set(issuers).size < issuers.length) return error('has an issuer twice', 'remove one of the two');
   if (issuers.some((issuer) => issuer.includes(','))) {
     const fix = 'write a list, with the issuer of new tokens first';
-    return mistake('issuer-with-comma', 'has a comma, but the API server takes the text as one issuer', fix);
+    return fault('issuer-with-comma', 'has a comma, but the API server takes the text as one issuer', fix);
   }
 
   const [signer] = issuers.toSorted();

@@ -1,0 +1,24 @@
+// Remembers what the roles of a run declare, which can show that a state is intended and no fault.
+
+import type { HostDeclarations } from '../core/faults.ts';
+import { getOrAdd } from '../core/objects.ts';
+import { runState } from '../core/run.ts';
+import type { AnyResource } from '../resources/contract.ts';
+import { resourceTitle } from './results.ts';
+
+/** Only names are kept, to save memory. */
+const getDeclarations = runState(() => new Map<string, { titles: Set<string>; settings: Map<string, string> }>());
+
+export function recordDeclaration(host: string, resource: AnyResource): void {
+  const { titles, settings } = getOrAdd(getDeclarations(), host, () => ({
+    titles: new Set<string>(),
+    settings: new Map<string, string>(),
+  }));
+  titles.add(resourceTitle(resource));
+  for (const [setting, value] of Object.entries(resource.manages ?? {})) settings.set(setting, value);
+}
+
+export function declarationsOf(host: string): HostDeclarations {
+  const { titles, settings } = getDeclarations().get(host) ?? {};
+  return { has: (title) => titles?.has(title) === true, valueOf: (setting) => settings?.get(setting) };
+}

@@ -109,7 +109,6 @@ export {
   /** @deprecated Internal. */ parseCidr,
 } from '../cidr.ts';
 export { clusterOf } from '../cluster-of.ts';
-export type { Fault } from '../faults.ts';
 export {
   /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

@@ -82,7 +82,7 @@ export function reportFault(found: Fault): void {
   const scope = currentFaultScope();
   const log = getLog();
   // While the playbook is imported, and in a command that runs none, the project's settings are not known.
-  const isBeforeRun = currentRun().settings === undefined && scope.host === undefined;
+  const isBeforeRun = currentRun().settings === undefined && scopes.getStore() === undefined;
   if (!log.isCollecting && !isBeforeRun) {
     if (failsNow(found)) throw badInput(withNoteId(found.message, found.id), toDetails(found));
     return;

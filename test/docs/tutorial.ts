@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { newestStrictLevel } from '../../lib/core/mistakes.ts';
 import { root } from '../architecture/imports.ts';
 import { filesOf, page, repository } from './pages.ts';
 
@@ -27,7 +26,7 @@ export function createProject(text: string): string {
   const starter = ['tsconfig.json', 'register.ts'].map(
     (path) => [path, readFileSync(join(root, 'starter/plain', path), 'utf8')] as const,
   );
-  const manifest = JSON.stringify({ type: 'module', konverge: { strict: newestStrictLevel, id: 'shop' } });
+  const manifest = JSON.stringify({ type: 'module', konverge: { id: 'shop' } });
   return repository(new Map([...starter, ['package.json', manifest], ...filesOf(text)]));
 }
 

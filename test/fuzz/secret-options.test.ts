@@ -3,7 +3,7 @@
 import * as fc from 'fast-check';
 import { expect, expectTypeOf, test, vi } from 'vitest';
 import { fakeHosts, host, planRole } from '../../entries/testing.ts';
-import { takeMistakes } from '../../lib/core/mistakes.ts';
+import { takeFaults } from '../../lib/core/faults.ts';
 import { getOwn, isPlainMap } from '../../lib/core/objects.ts';
 import { resetProcessRun } from '../../lib/core/run.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
@@ -166,7 +166,7 @@ async function validate(create: () => unknown): Promise<'refused' | 'reported' |
   resetProcessRun();
   const error = await planRole(toStep(create)).then(() => undefined, asKonvergeError);
   const lines =
-    error === undefined ? takeMistakes().map(({ at }) => at) : [withSourceLocation(error).details.place?.at];
+    error === undefined ? takeFaults().map(({ fault }) => fault.at) : [withSourceLocation(error).details.place?.at];
   if (lines.length === 0) return 'accepted';
   if (!lines.every((at) => at?.includes('secret-options.test.ts:'))) return 'no line';
   return error === undefined ? 'reported' : 'refused';

@@ -12,10 +12,6 @@ import { type AnyResource, hostSet, play, type Step } from '../../lib/index.ts';
 const server = host('web1', '192.0.2.11', 'controlPlane');
 const hosts = [server];
 
-function beStrict(): void {
-  currentRun().settings = { strictLevel: 2, accepted: [] };
-}
-
 /** Runs a step on a bare host, on which the probe with this name prints `output`. */
 const runWith = (step: Step, name: string, output: string) =>
   fakeHosts({ hosts, answer: (_, script) => (script.includes(`# probe ${name}`) ? output : 'absent\n') }).run(
@@ -72,7 +68,6 @@ describe('sysctl', () => {
     ['server', 'net.core.somaxconn = 9', true, undefined],
     ['node', 'vm.swappiness = 1\nnet.core.somaxconn = 9', false, undefined],
   ])('on a %s with %j and takeOver: %s', async (kind, content, takeOver, expected) => {
-    beStrict();
     const resource = findResource(await planRole(sysctl({ settings, takeOver })), 'sysctls 99-zz-konverge.conf');
     const output = `--- findings\n${kind}\n--- end of findings\n--\n--\n--- file\n81a4 0 0 root:root\n${'0'.repeat(64)}  -\ncontent\n${content}\n`;
     expect(refusalOf(resource, output)).toEqual(expected);
@@ -84,7 +79,7 @@ describe('sysctl', () => {
 });
 
 test('two uses of a role with different contents are found before the first connection', async () => {
-  beStrict();
+  currentRun().settings = { accepted: [] };
   const validate = (...steps: Step[]) =>
     preparePlays(
       steps.map((step) => play('a', hostSet(hosts), [step])),
@@ -97,7 +92,6 @@ test('two uses of a role with different contents are found before the first conn
 });
 
 test('firewalld reports ports that its mode ignores, and an active firewall without a mode', async () => {
-  beStrict();
   await expect(planRole(firewalld({ extra: ['443/tcp'] }))).rejects.toThrow('it disables the firewall');
   await expect(planRole(firewalld({ podSubnet: '10.244.0.0/16' }))).rejects.toThrow('opens no ports');
   await expect(planRole(firewalld({ mode: 'unmanaged', extra: ['443/tcp'] }))).rejects.toThrow('changes nothing');

@@ -2,7 +2,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { fakeHosts, host } from '../../entries/testing.ts';
-import { currentRun } from '../../lib/core/run.ts';
 import { file, type Step, takeover, tasks } from '../../lib/index.ts';
 import { buildkit } from '../../roles/buildkit/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
@@ -53,7 +52,6 @@ const redis = (allow: boolean) =>
 const source = { amd64: { urls: ['https://example.com/a'], sha256: 'a'.repeat(64) } };
 
 function runWithFile(step: Step, path: string, content = 'by hand') {
-  currentRun().settings = { strictLevel: 3, accepted: [] };
   return fakeHosts({ hosts: [host('a', '192.0.2.1')], state: { files: { [path]: content } }, answer: () => '' }).run(
     step,
     'a',

@@ -34,14 +34,13 @@ interface Validation {
   readonly files?: Readonly<Record<string, string>>;
   readonly args?: readonly string[];
   readonly steps?: readonly Step[];
-  readonly command?: ReturnType<typeof playbookCommand>;
 }
 
 /** Runs the CLI with `--validate`. The file site.ts is only compiled. */
-export async function validate(folder: string, { files, args = [], steps, command }: Validation): Promise<void> {
+export async function validate(folder: string, { files, args = [], steps }: Validation): Promise<void> {
   writeFiles(folder, { 'hosts.ts': inventory, 'site.ts': '', 'group_vars/all.yaml': '{}\n', ...files });
   const book = playbook('site', ({ all }) => [play('Test', all, steps ?? [tasks('test', async () => undefined)])]);
   const invocation = { folder, file: join(folder, 'site.ts'), args: ['--validate', ...args] };
-  const { code, stderr } = await runInProcess(command ?? playbookCommand(book), invocation);
+  const { code, stderr } = await runInProcess(playbookCommand(book), invocation);
   if (code !== 0) throw new Error(stderr);
 }

@@ -1,16 +1,56 @@
-import { file, secret, sh, unit } from '../../../lib/index.ts';
-import { command } from '../../../lib/resources/command.ts';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { onTestFinished, vi } from 'vitest';
+import { firewalld, sysctl } from '../../../entries/roles.ts';
+import { defineRole, file, secret, z } from '../../../lib/index.ts';
 import { planRole } from '../../../lib/testing/plan.ts';
-import { sandboxHost } from '../../support/sandbox-host.ts';
-import { ensuring, type FaultCases, validate } from './case.ts';
+import { ensuring, type FaultCases, validate, writeFiles } from './case.ts';
+
+function checkTypes(): void {
+  vi.stubEnv('KONVERGE_TYPE_CHECK', undefined);
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
+
+const clusterInventory = `import { defineInventory, groupVars } from 'konverge';
+import { clusterVars } from 'konverge/cluster';
+export const inventory = defineInventory({
+  vars: groupVars('group_vars', clusterVars),
+  hosts: { mn01: { address: '192.0.2.11' } },
+  groups: { controlPlane: ['mn01'], workers: [] },
+});`;
+
+const validateCluster = (folder: string, yaml: string) =>
+  validate(folder, {
+    files: { 'hosts.ts': clusterInventory, 'group_vars/all.yaml': `versions: { kubernetes: 1.36.4 }\n${yaml}\n` },
+  });
+
+const web = defineRole({ name: 'web', vars: z.object({ port: z.int().default(80) }), run: async () => undefined });
 
 export const cases: FaultCases = {
-  'ambiguous-var': (folder) => validate(folder, { files: { 'group_vars/all.yaml': 'motd: "{{ domain }}"\n' } }),
-  'secret-in-public-file': () => planRole(ensuring(() => [file('/etc/app.conf', { content: secret('hunter2-long') })])),
-  async 'unless-program'() {
-    const { run } = await sandboxHost();
-    await run(
-      ensuring(() => [command('mark', { run: sh`touch /etc/mark`, unless: sh`test -e /etc/mark || tets -e /` })]),
-    );
+  'type-error'(folder) {
+    checkTypes();
+    return validate(folder, { files: { 'site.ts': "export const port: number = 'http';" } });
   },
+  'types-not-checked'(folder) {
+    checkTypes();
+    return validate(folder, { files: { 'tsconfig.json': '{ "extends": "./missing.json" }' } });
+  },
+  'missing-main'(folder) {
+    writeFiles(folder, { 'site.js': "import { playbook } from 'konverge';\nplaybook('site', () => []);" });
+    return promisify(execFile)(process.execPath, ['site.js'], { cwd: folder });
+  },
+  'secret-as-text': () =>
+    planRole(ensuring(() => [file('/etc/vars.json', { content: JSON.stringify({ a: secret('correct-horse') }) })])),
+  'object-as-text': () => planRole(ensuring(() => [file('/etc/app.conf', { content: `port=${String({})}` })])),
+  'unknown-role-var': () => planRole(web.for(() => ({ port: 80, prot: 9000 }))),
+  'role-used-twice': (folder) => validate(folder, { steps: [sysctl(), sysctl({ settings: { 'vm.swappiness': 1 } })] }),
+
+  'ambiguous-var': (folder) => validate(folder, { files: { 'group_vars/all.yaml': 'motd: "{{ domain }}"\n' } }),
+  'several-extra-vars': (folder) => validate(folder, { args: ['-e', 'a=x motd=y'] }),
+
+  'firewall-mode': () => planRole(firewalld({ extra: ['443/tcp'] })),
+  'eviction-defaults': (folder) =>
+    validateCluster(folder, 'kubeadm: { kubelet: { evictionHard: { memory.available: 500Mi } } }'),
+  'issuer-with-comma': (folder) =>
+    validateCluster(folder, 'kubeadm: { apiServer: { extraArgs: { service-account-issuer: "https://a,https://b" } } }'),
 };

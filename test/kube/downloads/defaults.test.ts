@@ -6,7 +6,7 @@ import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../..
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { knownMinor, newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
 import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { takeFaults } from '../../../lib/core/faults.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { captureWarnings } from '../../lib/core/warnings.ts';
@@ -142,7 +142,9 @@ test('a disabled role needs no checksum', () => {
 
 test('buildkit with a version and without enabled stays disabled, with a note', () => {
   expect(varsOf(roles.buildkit({ version: '0.31.2', source }))).toMatchObject({ enabled: false });
-  expect(takeMistakes()).toMatchObject([{ fix: 'add enabled: true to install it, or enabled: false' }]);
+  expect(takeFaults().map(({ fault }) => fault)).toMatchObject([
+    { fix: 'add enabled: true to install it, or enabled: false' },
+  ]);
 });
 
 test.each<[Step, string, string]>([

@@ -10,7 +10,7 @@ import { parseOverrides } from '../../../lib/inventory/overrides.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { createRepository, encryptVault, vaultFiles, vaultValue } from '../../support/ansible-repository.ts';
 import { loadFromFolder } from '../../support/inventory.ts';
-import { listMistakes, loadProject } from './project.ts';
+import { listFaults, loadProject } from './project.ts';
 
 beforeEach(resetProcessRun);
 
@@ -58,7 +58,7 @@ test.each([
 ])('-e @FILE reads %s', async (_, text) => {
   const { host } = await load(['@extra.yml'], { 'extra.yml': text }, { token: secretString(), flag: z.boolean() });
   expect(host).toMatchObject({ vars: { token: 'the-token', flag: true }, become: { password: 'for-sudo' } });
-  expect([redact('the-token for-sudo'), listMistakes()]).toEqual(['••••• •••••', []]);
+  expect([redact('the-token for-sudo'), listFaults()]).toEqual(['••••• •••••', []]);
 });
 
 test('a step masks the vault values of -e that no schema declares', async () => {
@@ -76,7 +76,7 @@ test.each([
   ['{ text: yes }', 'yes', 'read differently'],
 ])('-e %s gives %j', async (argument, text, mistake) => {
   expect((await load([argument], {}, { text: z.string() })).host).toMatchObject({ vars: { text } });
-  expect(listMistakes()).toEqual([mistake ?? []].flat().map((part) => expect.stringContaining(part)));
+  expect(listFaults()).toEqual([mistake ?? []].flat().map((part) => expect.stringContaining(part)));
 });
 
 test.each([

@@ -5,7 +5,7 @@ import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventoryOfRun } from '../../../lib/inventory/load.ts';
 import { createInventoryFolder } from '../../support/inventory.ts';
-import { listMistakes } from './project.ts';
+import { listFaults } from './project.ts';
 
 async function load(hostVars: string, isRepository = false) {
   const folder = createInventoryFolder({ '/inventory/hosts.yml': `web:\n  hosts:\n    h1:\n      ${hostVars}\n` });
@@ -14,7 +14,7 @@ async function load(hostVars: string, isRepository = false) {
   const { hosts, notes } = await loadInventoryOfRun(fromAnsible(join(folder, 'inventory/hosts.yml'), options), {
     file: join(folder, 'hosts.ts'),
   });
-  return { host: hosts[0], notes: notes.join('\n'), mistakes: listMistakes() };
+  return { host: hosts[0], notes: notes.join('\n'), mistakes: listFaults() };
 }
 
 test.each([

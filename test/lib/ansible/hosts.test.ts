@@ -6,7 +6,7 @@ import { clearWarnings, onProjectNote } from '../../../lib/core/warning.ts';
 import { createCluster, firstHost } from '../../../lib/inventory/cluster.ts';
 import { assertConnectable } from '../../../lib/inventory/host-inventory.ts';
 import { createRepository } from '../../support/ansible-repository.ts';
-import { listMistakes, loadProject } from './project.ts';
+import { listFaults, loadProject } from './project.ts';
 
 const load = (inventory: string, options = {}) =>
   loadProject(createRepository({ inventory }), { schema: z.strictObject({}), ...options });
@@ -88,7 +88,7 @@ test.each([
 ])('an alias that hides a more specific var is a probable mistake: %j', async (inventory, user, count) => {
   expect((await load(inventory)).hosts[0]?.ssh.user).toBe(user);
   const mistake = /ansible_user: is ignored, as in Ansible, because its alias ansible_ssh_user is set at/;
-  expect(listMistakes()).toEqual(Array.from({ length: count }, () => expect.stringMatching(mistake)));
+  expect(listFaults()).toEqual(Array.from({ length: count }, () => expect.stringMatching(mistake)));
 });
 
 const loadKeys = (yaml: string) => loadProject(createRepository({ inventory: 'a', 'group_vars/all': `map: ${yaml}` }));
@@ -96,7 +96,7 @@ const loadKeys = (yaml: string) => loadProject(createRepository({ inventory: 'a'
 test('a key that gets another name is a probable mistake', async () => {
   const { hosts } = await loadKeys("{ 8.10: a, NO: b, 'off': c, 80: d, true: e }");
   expect(hosts[0]?.vars['map']).toEqual({ '8.1': 'a', false: 'b', off: 'c', 80: 'd', true: 'e' });
-  expect(listMistakes()).toEqual([
+  expect(listFaults()).toEqual([
     expect.stringContaining('map.8.10: this key is read as 8.1'),
     expect.stringContaining('map.NO: this key is read as false'),
   ]);

@@ -55,7 +55,7 @@ const text = fc.oneof(
 function read(value: string) {
   const { groups, notes } = parseIniInventory(`[all:vars]\nx=${value}`, 'inventory', {});
   const tree = groups.get('all')?.vars.get('x');
-  return { value: tree && toPlainValue(tree), isMistake: notes.some(({ mistake }) => mistake?.id === 'ini-literal') };
+  return { value: tree && toPlainValue(tree), isFault: notes.some(({ faultId }) => faultId === 'ini-literal') };
 }
 
 it.each(ansibleVersions)(
@@ -75,13 +75,13 @@ it.each(ansibleVersions)(
 
     expect(results.length).toBeGreaterThan(1000);
     expect(
-      results.filter(({ isSame, isMistake }) => !isSame && !isMistake),
+      results.filter(({ isSame, isFault }) => !isSame && !isFault),
       `seed ${seed}`,
     ).toEqual([]);
     // Sets, bytes, complex numbers and `...` are always reported, although some versions of Ansible turn them into text.
     const plain = results.filter((result) => !/[{j]|b'|\.\.\./.test(result.text));
     expect(
-      plain.filter(({ isSame, isMistake }) => isSame && isMistake),
+      plain.filter(({ isSame, isFault }) => isSame && isFault),
       `seed ${seed}`,
     ).toEqual([]);
   },

@@ -6,9 +6,8 @@ import { resolveMembership } from '../../../lib/ansible/membership.ts';
 import type { ParsedInventory } from '../../../lib/ansible/parsed-inventory.ts';
 import { currentRun } from '../../../lib/core/run.ts';
 import { splitWords } from '../../../lib/core/shell-words.ts';
-import { reportMistakes } from '../../../lib/inventory/problems.ts';
+import { reportFaults } from '../../../lib/inventory/problems.ts';
 import { formatOrigin, toPlainValue } from '../../../lib/inventory/tree.ts';
-import { takeProjectNotes } from '../../../lib/testing/project-notes.ts';
 
 // The expected values are the output of ansible-inventory --list (ansible-core 2.14) for the same input.
 
@@ -276,17 +275,14 @@ describe('a literal that Ansible reads differently', () => {
   it.each([
     [String.raw`"'a\tb'"`, ['ini-literal']],
     [String.raw`'a\tb'`, []],
-  ])('%s on a host line keeps its backslash, with the mistakes %j', (value, ids) => {
+  ])('%s on a host line keeps its backslash, with the faults %j', (value, ids) => {
     const inventory = parseIniInventory(`web separator=${value}`, 'inventory', {});
     expect(hostVars(inventory, 'web')).toEqual({ separator: String.raw`a\tb` });
-    expect(inventory.notes.map(({ mistake }) => mistake?.id)).toEqual(ids);
+    expect(inventory.notes.map(({ faultId }) => faultId)).toEqual(ids);
   });
 
-  it('refuses only a project of that level', () => {
-    currentRun().settings = { strictLevel: 2, accepted: [] };
-    expect(reportMistakes(notesOf('1_000'), 1)).toEqual([]);
-    expect(takeProjectNotes()).toEqual([expect.stringContaining('inventory:2:1: x: has another value in Ansible')]);
-    currentRun().settings = { strictLevel: 3, accepted: [] };
-    expect(() => reportMistakes(notesOf('1_000'), 1)).toThrow('has another value in Ansible');
+  it('refuses the run', () => {
+    currentRun().settings = { accepted: [] };
+    expect(() => reportFaults(notesOf('1_000'), 1)).toThrow('has another value in Ansible');
   });
 });

@@ -6,7 +6,7 @@ import { redact } from '../../../lib/core/secret.ts';
 import { onProjectNote } from '../../../lib/core/warning.ts';
 import { secretString } from '../../../lib/inventory/secret-schema.ts';
 import { createRepository, encryptVault, vaultFiles } from '../../support/ansible-repository.ts';
-import { listMistakes, loadProject } from './project.ts';
+import { listFaults, loadProject } from './project.ts';
 
 beforeEach(resetProcessRun);
 
@@ -30,7 +30,7 @@ describe('the option playbook', () => {
       w1: { a: 'play', b: 'import', c: 'file-play', d: true, e: 'given' },
       d1: { a: 'all', b: 'all', c: 'all', d: 'all', e: 'given' },
     });
-    expect(listMistakes()).toEqual([]);
+    expect(listFaults()).toEqual([]);
   });
 
   test.each([
@@ -57,7 +57,7 @@ describe('the option playbook', () => {
       { schema: z.strictObject({ token: secretString() }) },
     );
     expect(revealAll(hosts[0])).toMatchObject({ become: { password: 'for-sudo' }, vars: { token: 'for-the-api' } });
-    expect([redact('for-sudo for-the-api'), listMistakes()]).toEqual(['••••• •••••', []]);
+    expect([redact('for-sudo for-the-api'), listFaults()]).toEqual(['••••• •••••', []]);
   });
 
   test('applies a login that all plays of a host share, and notes one that they do not', async () => {
@@ -74,7 +74,7 @@ describe('the option playbook', () => {
     expect(notes).toEqual([
       expect.stringMatching(/ansible_user: has another value in the play at .*site.yml:2:.*\(d1\)/),
     ]);
-    expect(listMistakes()).toEqual([]);
+    expect(listFaults()).toEqual([]);
   });
 
   test('takes the last value if plays disagree, and reports that', async () => {
@@ -83,7 +83,7 @@ describe('the option playbook', () => {
       'group_vars/all': 'a: 1',
     };
     expect(await listVars(files)).toEqual({ w1: { a: 1 }, w2: { a: 1 }, d1: { a: 2 } });
-    expect(listMistakes()).toEqual([
+    expect(listFaults()).toEqual([
       expect.stringMatching(/all:1:1: a: has another value in the play at .*site.yml:1:.*\(d1\); give it one/),
     ]);
   });
@@ -121,7 +121,7 @@ describe('the playbook of a step', () => {
   async function check(files: Record<string, string>, options: Parameters<typeof loadProject>[1] = {}) {
     const { source } = await loadProject(createRepository({ inventory, ...files }), { schema, ...options });
     source?.checkPlaybook?.('ansible/site.yml');
-    return listMistakes();
+    return listFaults();
   }
   const beside = {
     'ansible/site.yml': '- hosts: web',
@@ -186,7 +186,7 @@ describe('the default of a schema', () => {
     ['app_log: "{{ app_dir | default(\'/srv\') }}/log"', '/srv/log', 0],
     ['app_log: "{{ app_dir | default(\'/var\') }}/log"', '/var/log', 1],
   ])('%s gives %s', async (yaml, value, mistakes) => {
-    expect([await loadLog(yaml), listMistakes().length]).toEqual([value, mistakes]);
+    expect([await loadLog(yaml), listFaults().length]).toEqual([value, mistakes]);
   });
 
   test('applies only to the hosts of its group', async () => {

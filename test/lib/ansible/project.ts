@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { z } from 'zod';
 import { fromAnsible } from '../../../lib/ansible/from-ansible.ts';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { takeFaults } from '../../../lib/core/faults.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { loadInventoryOfRun } from '../../../lib/inventory/load.ts';
 import { parseOverridesFor } from '../../../lib/inventory/overrides.ts';
@@ -35,5 +35,5 @@ export async function loadProject(repository: string, options: ProjectOptions = 
   });
 }
 
-/** Returns the probable mistakes since the last call. */
-export const listMistakes = () => takeMistakes().map(({ at, message, fix }) => `${at}: ${message}; ${fix}`);
+/** Returns the faults since the last call. */
+export const listFaults = () => takeFaults().map(({ fault: { at, message, fix } }) => `${at}: ${message}; ${fix}`);

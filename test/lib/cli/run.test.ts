@@ -18,7 +18,7 @@ import {
   sh,
   tasks,
 } from '../../../lib/index.ts';
-import { deprecated, getInventoryFolder, pollUntil, reportMistake, runState } from '../../../lib/internal.ts';
+import { deprecated, getInventoryFolder, pollUntil, reportFault, runState } from '../../../lib/internal.ts';
 import { localProject } from '../../support/local-project.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
@@ -73,19 +73,17 @@ test('returns the changes of a dry run, a run and a second run, and leaves the p
   expect(process.exitCode).toBeUndefined();
 });
 
-test('overlapping runs have their own strict level, notes, project and state', async () => {
+test('overlapping runs have their own settings, notes, project and state', async () => {
   const getFolders = runState(() => new Set<string>());
   const book = bookOf(async ({ read, note }) => {
     await read(live);
     note([...getFolders().add(getInventoryFolder({ checksums: {} }))].join());
-    reportMistake({ id: 'new-kind', level: 2, message: 'doubtful' });
+    reportFault({ id: 'new-kind', message: 'doubtful' });
   });
-  const projects = await Promise.all(
-    [{ strict: 1 }, { strict: 2 }, { strict: 2, accept: ['new-kind'] }].map(createProject),
-  );
-  const results = await Promise.all(projects.map((options) => run(book, options)));
+  const projects = await Promise.all([{}, {}, { accept: ['new-kind'] }].map(createProject));
+  const results = await Promise.all(projects.map((options, i) => run(book, { ...options, strict: i !== 0 })));
   expect(results.map((result) => [result.exitCode, idsOf(result).toSorted()])).toEqual([
-    [0, ['new-kind', 'shop']],
+    [2, ['new-kind', 'shop']],
     [2, ['shop']],
     [0, ['shop']],
   ]);

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { takeFaults } from '../../../lib/core/faults.ts';
 import { command, edit, file, jsonKeys, line, lines, secretText, service, sh } from '../../../lib/index.ts';
 import { renderTemplate } from '../../../lib/play/template.ts';
 import { converge, currentOwner, tempDir } from '../../support/resource-harness.ts';
@@ -15,7 +15,6 @@ const toText = (value: unknown): string => String(value);
 const found = (tag: string, fix = '') => [
   {
     id: 'object-as-text',
-    level: 1,
     message: expect.stringContaining(tag),
     fix: expect.stringContaining(fix),
     at: expect.stringMatching(/object-text\.test\.ts:\d+$/),
@@ -38,12 +37,12 @@ test.each([
   [`https://example.test/?${new URLSearchParams({ a: toText({}) }).toString()}`, '[object Object]', 'fields'],
 ])('reports %s once, with its line', (content, tag, fix) => {
   file('/etc/app.conf', { content });
-  expect(takeMistakes()).toEqual(found(tag, fix));
+  expect(takeFaults().map(({ fault }) => fault)).toEqual(found(tag, fix));
 });
 
 test('the report does not quote a secret', () => {
   file('/etc/app.conf', { content: secretText`hunter2${toText({})}` });
-  expect(JSON.stringify(takeMistakes())).toMatch(/^(?!.*hunter2).*\[object Object\]/);
+  expect(JSON.stringify(takeFaults().map(({ fault }) => fault))).toMatch(/^(?!.*hunter2).*\[object Object\]/);
 });
 
 test.each([
@@ -54,15 +53,15 @@ test.each([
   Buffer.from('Fixed: [object Object] in messages'),
 ])('accepts %s', (content) => {
   file('/srv/app', { content });
-  expect(takeMistakes()).toEqual([]);
+  expect(takeFaults().map(({ fault }) => fault)).toEqual([]);
 });
 
 test("accepts a template's own text, and reports what the template converts", async () => {
   const source = 'location = /[object Object] { return <%- code %>; }';
   file('/etc/a', { content: await render(source, { code: 404 }) });
-  expect(takeMistakes()).toEqual([]);
+  expect(takeFaults().map(({ fault }) => fault)).toEqual([]);
   file('/etc/a', { content: await render(source, { code: {} }) });
-  expect(takeMistakes()).toEqual(found('[object Object]'));
+  expect(takeFaults().map(({ fault }) => fault)).toEqual(found('[object Object]'));
 });
 
 test("accepts the text of a copied file and of the host's file, and reports what an edit adds", async () => {
@@ -73,16 +72,16 @@ test("accepts the text of a copied file and of the host's file, and reports what
   await converge('dash', jsonKeys(path, { values: { b: 1 } }));
   await converge('dash', edit(path, { name: 'a', each: (text) => text.replace('was', 'is') }));
   await converge('dash', line(path, { line: 'port=1' }));
-  expect(takeMistakes()).toEqual([]);
+  expect(takeFaults().map(({ fault }) => fault)).toEqual([]);
   await converge('dash', edit(path, { name: 'a', each: (text) => text.replace('port=1', `port=${toText({})}`) }));
-  expect(takeMistakes()).toContainEqual(found('[object Object]')[0]);
+  expect(takeFaults().map(({ fault }) => fault)).toContainEqual(found('[object Object]')[0]);
 });
 
 test('reports the input of a custom resource', async () => {
   const path = join(await tempDir(), 'input');
   const base = command('x', { run: sh`:`, unless: sh`test -s ${path}` });
   await converge('dash', { ...base, apply: (host) => host.run(sh`cat >${path}`, { stdin: `a=${toText({})}` }) });
-  expect(takeMistakes()).toEqual(found('[object Object]'));
+  expect(takeFaults().map(({ fault }) => fault)).toEqual(found('[object Object]'));
 });
 
 test.each<[string, (...args: never) => unknown, unknown[]]>([

@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { ansibleModule, ansibleRole } from '../../../entries/ansible.ts';
 import { waitForCrds, waitForNodesReady, waitForRollout } from '../../../entries/kubernetes.ts';
 import { host, planRole } from '../../../entries/testing.ts';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
+import { takeFaults } from '../../../lib/core/faults.ts';
 import { clearKnownSecrets } from '../../../lib/core/secret.ts';
 import { preparePlays } from '../../../lib/engine/prepare.ts';
 import {
@@ -146,7 +146,9 @@ test.each<[string, () => Content, string]>([
   'a dump in %s is written to a public file with a note, and refused for a private one',
   async (_, content, written) => {
     expect(await write(content())).toBe(written);
-    expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('gets the mask'), at: thisFile }]);
+    expect(takeFaults().map(({ fault }) => fault)).toMatchObject([
+      { message: expect.stringContaining('gets the mask'), at: thisFile },
+    ]);
     await expect(write(content(), 0o640)).rejects.toThrow(problem);
   },
 );
@@ -165,7 +167,7 @@ test('masked gives a mask that any file accepts without a note', async () => {
   expect(await write(content, 0o600)).toBe(
     '••••• PW=••••• {"users":[{"password":"•••••"}],"since":"1970-01-01T00:00:00.000Z","port":1}',
   );
-  expect(takeMistakes()).toEqual([]);
+  expect(takeFaults().map(({ fault }) => fault)).toEqual([]);
 });
 
 test("a note may show a mask, and the user's own bullets pass afterwards", async () => {
@@ -175,7 +177,7 @@ test("a note may show a mask, and the user's own bullets pass afterwards", async
       await ensure(file('/a', { content: '<input placeholder="••••••••"> •••••', mode: 0o600 }));
     }),
   );
-  expect([notes, takeMistakes()]).toEqual([['using ••••• {"password":"•••••"}'], []]);
+  expect([notes, takeFaults().map(({ fault }) => fault)]).toEqual([['using ••••• {"password":"•••••"}'], []]);
 });
 
 test.each<[string, () => string]>([
@@ -183,7 +185,9 @@ test.each<[string, () => string]>([
   ['a part', () => mask().slice(0, 4)],
 ])('%s of the mask cannot be recognized, so its conversion is reported', async (_, content) => {
   await validate(tasks('test', ({ ensure }) => ensure(file('/a', { content: content() }))));
-  expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('converted to text'), at: thisFile }]);
+  expect(takeFaults().map(({ fault }) => fault)).toMatchObject([
+    { message: expect.stringContaining('converted to text'), at: thisFile },
+  ]);
 });
 
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {

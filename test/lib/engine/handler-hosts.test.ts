@@ -8,9 +8,9 @@ const config = file('/etc/shop.conf', { content: 'new\n' });
 const nginx = pkg('nginx');
 const drain = onChange('drain', { of: [config], run: sh`drain` });
 
-function createHosts(strictLevel: number, accepted: readonly string[] = []) {
+function createHosts(accepted: readonly string[] = []) {
   captureWarnings();
-  currentRun().settings = { strictLevel, accepted };
+  currentRun().settings = { accepted };
   return fakeHosts({ hosts: [host('web1', '192.0.2.31'), host('lb1', '192.0.2.30')], state: {} });
 }
 
@@ -25,8 +25,8 @@ test.each([
   ['onChange drain watches file /etc/shop.conf', drain],
   ['service haproxy watches file /etc/shop.conf', service('haproxy', { running: true, reloadOn: [config] })],
   ['service haproxy watches pkg nginx', acceptNotes(service('haproxy', { running: true, restartOn: [nginx] }), 'x')],
-])('level 4 refuses before the handler runs: %s of another host', async (text, handler) => {
-  const fake = createHosts(4);
+])('it refuses before the handler runs: %s of another host', async (text, handler) => {
+  const fake = createHosts();
   await expect(fake.run(ensureOn('lb1', handler), 'web1')).rejects.toMatchObject({
     code: 'BadInput',
     message: expect.stringContaining(`${text} of another host`),
@@ -40,20 +40,15 @@ test('--check finds it, also if the resource is on the other host and the handle
     await (await on('lb1')).ensure(config);
     await ensure(drain);
   });
-  await expect(createHosts(4).run(step, 'web1', { check: true })).rejects.toThrow('of another host');
-});
-
-test('below level 4, the handler runs with a note', async () => {
-  const { notes, appliedChanges } = await createHosts(3).run(ensureOn('lb1', drain), 'web1');
-  expect(notes).toEqual([expect.stringContaining('onChange drain watches file /etc/shop.conf of another host')]);
-  expect(appliedChanges.at(-1)).toMatchObject({ host: 'lb1', name: 'onChange drain' });
+  await expect(createHosts().run(step, 'web1', { check: true })).rejects.toThrow('of another host');
 });
 
 test.each([
   ['`on` names the same host', ensureOn('web1', drain), []],
   ['the resource is ensured on both hosts', ensureOn('lb1', config, drain), []],
   ['the role does not ensure the resource', tasks('reload', ({ ensure }) => ensure(drain)), []],
+  ['the handler accepts it', ensureOn('lb1', acceptNotes({ ...drain }, 'handler-on-other-host')), []],
   ['the project accepts it', ensureOn('lb1', drain), ['handler-on-other-host']],
-])('it is no mistake if %s', async (_, step, accepted) => {
-  expect((await createHosts(4, accepted).run(step, 'web1')).notes).toEqual([]);
+])('it is no fault if %s', async (_, step, accepted) => {
+  expect((await createHosts(accepted).run(step, 'web1')).notes).toEqual([]);
 });

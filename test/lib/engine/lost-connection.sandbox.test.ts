@@ -1,7 +1,6 @@
 // test/faults/lost-connection.servers.test.ts cuts each command of every resource.
 
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { currentRun, resetProcessRun } from '../../../lib/core/run.ts';
 import { acceptNotes, command, output, secret, sh } from '../../../lib/index.ts';
 import { machine } from '../resources/machine.ts';
 import { runWithCut, startServer, transports } from './cut-connection.ts';
@@ -114,15 +113,9 @@ test('a command without an exit code is not repeated', async () => {
 });
 
 test.each([
-  [2, [], { outcome: { status: 'changed' }, notes: [expect.stringContaining('the result of work was lost')] }],
-  [3, [], { outcome: undefined, error: expect.stringContaining('work may have run') }],
-  [3, ['result-unknown'], { outcome: { status: 'changed' }, notes: [] }],
-])(
-  'a command without an exit code whose check passes, at level %i and with %j accepted',
-  async (level, ids, expected) => {
-    currentRun().settings = { strictLevel: level, accepted: [] };
-    onTestFinished(resetProcessRun);
-    const result = await ensureWithCut(acceptNotes(command('work', { unless, run: endShell }), ...ids), noCut);
-    expect(result).toMatchObject({ ...expected, runs: '1' });
-  },
-);
+  [[], { outcome: undefined, error: expect.stringContaining('work may have run') }],
+  [['result-unknown'], { outcome: { status: 'changed' }, notes: [] }],
+])('a command without an exit code whose check passes, with %j accepted', async (ids, expected) => {
+  const result = await ensureWithCut(acceptNotes(command('work', { unless, run: endShell }), ...ids), noCut);
+  expect(result).toMatchObject({ ...expected, runs: '1' });
+});

@@ -1,12 +1,8 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { beforeEach, expect, it } from 'vitest';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
-import { resetProcessRun } from '../../../lib/core/run.ts';
+import { expect, it } from 'vitest';
 import { localTree } from '../../../lib/local/local-tree.ts';
 import { tempDir } from '../../support/resource-harness.ts';
-
-beforeEach(resetProcessRun);
 
 /** Lists a directory that has these files and modes. */
 async function list(modes: Record<string, number>, directoryMode = 0o755) {
@@ -16,17 +12,17 @@ async function list(modes: Record<string, number>, directoryMode = 0o755) {
     chmodSync(join(dir, name), mode);
   }
   chmodSync(dir, directoryMode);
-  return localTree('tree /srv', dir, { isExcluded: () => false, followLinks: false }).entries.map(({ path }) => path);
+  return localTree('tree /srv', dir, { isExcluded: () => false, followLinks: false });
 }
 
 it('leaves out the metadata files of macOS and Windows', async () => {
   const files = { '.DS_Store': 0o644, '.env': 0o644, 'a.png': 0o644, 'a.png:Zone.Identifier': 0o644 };
-  expect(await list(files)).toEqual(['.env', 'a.png']);
+  expect((await list(files)).entries.map(({ path }) => path)).toEqual(['.env', 'a.png']);
 });
 
 it('reports a source on a file system without modes', async () => {
-  await list({ a: 0o777, b: 0o777 }, 0o777);
-  expect(takeMistakes()).toMatchObject([{ message: expect.stringContaining('has mode 0777') }]);
+  const { faults } = await list({ a: 0o777, b: 0o777 }, 0o777);
+  expect(faults).toMatchObject([{ message: expect.stringContaining('has mode 0777') }]);
 });
 
 it.each([
@@ -34,6 +30,5 @@ it.each([
   [{ a: 0o777 }, 0o755],
   [{}, 0o777],
 ])('accepts other modes: %j in %d', async (modes, directoryMode) => {
-  await list(modes, directoryMode);
-  expect(takeMistakes()).toEqual([]);
+  expect((await list(modes, directoryMode)).faults).toEqual([]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { host } from '../../../entries/testing.ts';
-import { collectMistakes, takeMistakes } from '../../../lib/core/mistakes.ts';
+import { collectFaults, takeFaults } from '../../../lib/core/faults.ts';
 import { currentRun, inNewRun } from '../../../lib/core/run.ts';
 import { defineRole, type Step, z } from '../../../lib/index.ts';
 
@@ -32,9 +32,9 @@ describe('a var that the schema drops', () => {
   const typo = { prot: 9000 };
   const findDropped = (schema: z.ZodType, vars: unknown) =>
     inNewRun(() => {
-      collectMistakes();
+      collectFaults();
       varsOf(roleWith(schema).for(() => vars));
-      return takeMistakes().map(({ message }) => /has no var (\S+),/.exec(message)?.[1]);
+      return takeFaults().map(({ fault: { message } }) => /has no var (\S+),/.exec(message)?.[1]);
     });
 
   test.each([
@@ -59,22 +59,21 @@ describe('a var that the schema drops', () => {
 
   test("is not reported if it comes with all of the host's vars", () => {
     const withVars = { ...web1, vars: { port: 1, motd: 'hello' } };
-    const mistakes = inNewRun(() => {
-      collectMistakes();
+    const faults = inNewRun(() => {
+      collectFaults();
       for (const vars of [withVars.vars, { ...withVars.vars, ...typo }]) roleWith(site)(vars).prepare(withVars, []);
-      return takeMistakes();
+      return takeFaults().map(({ fault }) => fault);
     });
-    expect(mistakes).toMatchObject([{ message: expect.stringContaining('has no var prot') }]);
+    expect(faults).toMatchObject([{ message: expect.stringContaining('has no var prot') }]);
   });
 
-  test('is refused only from strict level 2, with a suggestion', () => {
-    const prepareAt = (strictLevel: number) =>
+  test('is refused with a suggestion', () => {
+    const prepare = () =>
       inNewRun(() => {
-        currentRun().settings = { strictLevel, accepted: [] };
+        currentRun().settings = { accepted: [] };
         return varsOf(roleWith(site).for(() => ({ port: 1, ...typo })));
       });
-    expect(prepareAt(1)).toEqual({ port: 1 });
-    expect(() => prepareAt(2)).toThrow(
+    expect(prepare).toThrow(
       expect.objectContaining({
         details: expect.objectContaining({ fix: expect.stringMatching(/did you mean .?port/) }),
       }),

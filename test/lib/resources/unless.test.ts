@@ -1,16 +1,15 @@
 import { existsSync } from 'node:fs';
-import { expect, it, onTestFinished } from 'vitest';
-import { takeMistakes } from '../../../lib/core/mistakes.ts';
-import { currentRun, resetProcessRun } from '../../../lib/core/run.ts';
+import { expect, it } from 'vitest';
 import { command, sh } from '../../../lib/index.ts';
 import { converge, shells, tempDir } from '../../support/resource-harness.ts';
 
-it.each(shells)('a strict project does not run a command whose check is misspelled, under %s', async (shell) => {
+it.each(shells)('a command whose check is misspelled does not run, under %s', async (shell) => {
   const dir = await tempDir();
-  currentRun().settings = { strictLevel: 1, accepted: [] };
-  onTestFinished(resetProcessRun);
   const misspelled = command('a', { cwd: dir, unless: sh`tets -e done`, run: sh`touch done` });
-  await expect(converge(shell, misspelled)).rejects.toThrow('the program tets was not found');
+  await expect(converge(shell, misspelled)).rejects.toMatchObject({
+    message: expect.stringContaining('the program tets was not found'),
+    details: { fix: expect.stringContaining('command -v tets &&') },
+  });
   expect(existsSync(`${dir}/done`)).toBe(false);
 
   const install = (name: string) => sh`touch ${name} && chmod +x ${name}`;
@@ -18,14 +17,6 @@ it.each(shells)('a strict project does not run a command whose check is misspell
   const env = { PATH: `${dir}:/usr/bin:/bin`, NAME: 'other' };
   const guarded = { cwd: dir, env, unless: sh`command -v other && other`, run: sh`touch "$NAME" && chmod +x "$NAME"` };
   await converge(shell, command('guarded', guarded));
-});
-
-it('another project runs it, with a note', async () => {
-  const dir = await tempDir();
-  takeMistakes();
-  const misspelled = command('a', { cwd: dir, unless: sh`tets -e done`, run: sh`touch done` });
-  await expect(converge('dash', misspelled)).rejects.toMatchObject({ code: 'DidNotConverge' });
-  expect(takeMistakes()).toMatchObject([{ fix: expect.stringContaining('command -v tets &&') }]);
 });
 
 it.each([

@@ -8,7 +8,6 @@ import type { AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
 import * as localTransport from '../../../lib/connection/local-transport.ts';
-import { newestStrictLevel } from '../../../lib/core/mistakes.ts';
 import { play, playbook, secret, sh, tasks } from '../../../lib/index.ts';
 import * as resources from '../../support/all-resources.ts';
 import { type ApiServer, startApiServer } from '../../support/api-server.ts';
@@ -116,7 +115,7 @@ test.each(cases)('%s: %s', async (_name, _title, each) => {
   const [box, folder] = [await createHost(each), await tempDir()];
   const book = bookOf(each, each.onApiServer ? await connectToApiServer(box) : '');
   const run = localProject(folder, ['web1']);
-  const konverge = { strict: newestStrictLevel, id: 'canary-0123abcd', accept: ['types-not-checked'] };
+  const konverge = { id: 'canary-0123abcd' };
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', konverge }));
   const reports = (name: string) => ['junit', 'report', 'log'].flatMap((kind) => [`--${kind}`, `${name}-${kind}`]);
 

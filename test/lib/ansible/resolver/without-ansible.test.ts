@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { resetProcessRun } from '../../../../lib/core/run.ts';
 import { secretString } from '../../../../lib/inventory/secret-schema.ts';
 import { createRepository } from '../../../support/ansible-repository.ts';
-import { listMistakes, loadProject } from '../project.ts';
+import { listFaults, loadProject } from '../project.ts';
 
 beforeEach(() => {
   vi.stubEnv('PATH', '/nonexistent');
@@ -54,12 +54,12 @@ test.each([
   { 'group_vars/all': 'a: !unsafe ENC[AES256_GCM,data:meant]' },
   { ...merging, 'group_vars/all': '{ m: { x: text }, a: "{{ m.x }}" }' },
 ])('%j needs no Ansible', async (files) => {
-  expect([(await load(files)).notes, listMistakes()]).toEqual([[], []]);
+  expect([(await load(files)).notes, listFaults()]).toEqual([[], []]);
 });
 
 test.each(['a: set', 'konverge_ignore: a'])('with a vars plugin, %j loads as a probable mistake', async (yaml) => {
   await load({ 'vars_plugins/store.py': '', 'group_vars/all': yaml });
-  expect(listMistakes()).toEqual([expect.stringContaining('may lack the values of the vars plugin store')]);
+  expect(listFaults()).toEqual([expect.stringContaining('may lack the values of the vars plugin store')]);
 });
 
 test('with a vars plugin, an unset optional var is only a probable mistake, and no timer remains', async () => {
@@ -71,13 +71,13 @@ test('with a vars plugin, an unset optional var is only a probable mistake, and 
   const before = countTimers();
   await loadProject(folder, { schema: z.strictObject({ b: z.string().optional() }) });
   expect(countTimers()).toBeLessThanOrEqual(before);
-  expect(listMistakes()).toEqual([expect.stringContaining('may lack the values')]);
+  expect(listFaults()).toEqual([expect.stringContaining('may lack the values')]);
 });
 
 test('-e with an unknown filter stays text, and one with a lookup is refused', async () => {
   const loadWith = (text: string) => loadProject(createRepository({ inventory: 'h1' }), { extra: [`s=${text}`] });
   const text = 'fix {{ user.name | titlecase }} in mail';
   expect((await loadWith(text)).hosts[0]?.vars).toEqual({ s: text });
-  expect(listMistakes()).toEqual([expect.stringContaining('is used as text')]);
+  expect(listFaults()).toEqual([expect.stringContaining('is used as text')]);
   await expect(loadWith("a {{ lookup('pipe', 'true') }}")).rejects.toThrow('not on PATH');
 });

@@ -1,5 +1,4 @@
 import { expect, test } from 'vitest';
-import { currentRun } from '../../../../lib/core/run.ts';
 import { type Ensurable, file, loginCheck, service, sh, tasks, withRollback } from '../../../../lib/index.ts';
 import type { ServiceOptions } from '../../../../lib/resources/services/service.ts';
 import { runLocalPlay } from '../../../support/local-play.ts';
@@ -26,50 +25,36 @@ async function createHost() {
   expect((await runOn('dash', setUp, box.environment)).code).toBe(0);
 
   let version = 0;
-  async function run(
-    strictLevel: number,
-    watchers: Record<string, ServiceOptions>,
-    check = false,
-    before: Ensurable = [],
-  ) {
-    currentRun().settings = { strictLevel, accepted: [] };
+  async function run(watchers: Record<string, ServiceOptions>, check = false, before: Ensurable = []) {
     const config = file('/etc/login.conf', { content: `${++version}\n` });
     const services = Object.entries(watchers).map(([name, options]) =>
       service(name, { ...options, restartOn: [config] }),
     );
     const step = tasks('login', ({ ensure }) => ensure(before, withRollback(config, services, loginCheck())));
     const events = await runLocalPlay(step, 1, () => box.environment, check);
-    return [
-      ...new Set(
-        events.flatMap((event) => {
-          if (event.type === 'host-failed') return event.error.message;
-          return event.type === 'note' && event.id === 'check-before-handler' ? 'note' : [];
-        }),
-      ),
-    ];
+    return [...new Set(events.flatMap((event) => (event.type === 'host-failed' ? event.error.message : [])))];
   }
   return { box, run };
 }
 
-test('a watcher that is not running is a mistake', async () => {
+test('a watcher that is not running is a fault', async () => {
   const { box, run } = await createHost();
-  const mistake = 'loginCheck cannot test file /etc/login.conf, because service idle is not running';
-  expect(await run(5, { idle: {} }, true)).toEqual([expect.stringContaining(mistake)]);
-  expect(await run(5, { idle: {} })).toEqual([expect.stringMatching(`${mistake}.*; rolled back file`)]);
+  const fault = 'loginCheck cannot test file /etc/login.conf, because service idle is not running';
+  expect(await run({ idle: {} }, true)).toEqual([expect.stringContaining(fault)]);
+  expect(await run({ idle: {} })).toEqual([expect.stringMatching(`${fault}.*; rolled back file`)]);
   expect(await box.get('/etc/login.conf')).toBeUndefined();
 
-  expect(await run(4, { idle: { running: 'any' } })).toEqual(['note']);
-  expect(await run(4, { unused: {} })).toEqual(['note']);
-  expect(await box.get('/etc/login.conf')).toBeDefined();
+  expect(await run({ idle: { running: 'any' } })).toEqual([expect.stringContaining(fault)]);
+  expect(await run({ unused: {} })).toEqual([expect.stringContaining('service unused is not running')]);
 });
 
 test('a watcher that starts on demand, is unused or is started by the run is none', async () => {
   const { run } = await createHost();
-  expect(await run(5, { activated: {} })).toEqual([]);
-  expect(await run(5, { inetd: {} })).toEqual([]);
-  expect(await run(5, { unused: { running: 'any' }, missing: { running: 'any' } })).toEqual([]);
+  expect(await run({ activated: {} })).toEqual([]);
+  expect(await run({ inetd: {} })).toEqual([]);
+  expect(await run({ unused: { running: 'any' }, missing: { running: 'any' } })).toEqual([]);
 
   const start = service('started', { running: true });
-  expect(await run(5, { started: {} }, true, start)).toEqual([]);
-  expect(await run(5, { started: {}, idle: {} }, false, start)).toEqual([]);
+  expect(await run({ started: {} }, true, start)).toEqual([]);
+  expect(await run({ started: {}, idle: {} }, false, start)).toEqual([]);
 });

@@ -1,9 +1,10 @@
 import { expect, test } from 'vitest';
 import { fakeHosts, host } from '../../../../entries/testing.ts';
-import { collectMistakes, takeMistakes } from '../../../../lib/core/mistakes.ts';
-import { currentRun, inNewRun } from '../../../../lib/core/run.ts';
+import { collectFaults, takeFaults } from '../../../../lib/core/faults.ts';
+import { inNewRun } from '../../../../lib/core/run.ts';
 import { validateOffline } from '../../../../lib/engine/offline.ts';
 import {
+  acceptNotes,
   authorizedKeysAbsent,
   type Ensurable,
   file,
@@ -17,7 +18,6 @@ import {
   waitFor,
   withRollback,
 } from '../../../../lib/index.ts';
-import { captureWarnings } from '../../core/warnings.ts';
 
 const web1 = host('web1', '192.0.2.31');
 const config = file('/etc/ssh/sshd_config.d/users.conf', { content: 'DenyUsers root\n' });
@@ -34,9 +34,9 @@ const toStep = (...calls: readonly Ensurable[]) =>
 const findOffline = (calls: readonly Ensurable[]) =>
   inNewRun(async () => {
     const step = toStep(...calls);
-    collectMistakes();
+    collectFaults();
     await validateOffline(step.prepare(web1, [web1]), step, web1, [web1]);
-    return takeMistakes().map(({ id, level, message }) => `${id} ${level}: ${message}`);
+    return takeFaults().map(({ fault: { id, message } }) => `${id}: ${message}`);
   });
 
 test.each<[string, string, readonly Ensurable[]]>([
@@ -49,7 +49,7 @@ test.each<[string, string, readonly Ensurable[]]>([
   ['the handler is a script', 'loginCheck.*onChange reload', [withRollback(config, loginCheck()), script]],
   ['the check is a request', 'httpCheck.*service ssh', [withRollback(config, health), sshd]],
 ])('it is found without a host if %s', async (_, pattern, calls) => {
-  expect(await findOffline(calls)).toEqual([expect.stringMatching(`^check-before-handler 5: ${pattern}`)]);
+  expect(await findOffline(calls)).toEqual([expect.stringMatching(`^check-before-handler: ${pattern}`)]);
 });
 
 const firewall = firewallEnabled();
@@ -67,23 +67,18 @@ test.each<[string, readonly Ensurable[]]>([
   ['a wait tests the file itself', [withRollback(config, isValid), sshd]],
   ['a request precedes the restart', [withRollback(config, health, sshd)]],
   ['a script follows a request', [withRollback(config, health), script]],
-])('it is no mistake if %s', async (_, calls) => {
+])('it is no fault if %s', async (_, calls) => {
   expect(await findOffline(calls)).toEqual([]);
 });
 
-function createHosts(strictLevel: number) {
-  captureWarnings();
-  currentRun().settings = { strictLevel, accepted: [] };
-  return fakeHosts({ hosts: [web1], state: {} });
-}
+test('it is refused before any change, unless the handler accepts it', async () => {
+  const hosts = fakeHosts({ hosts: [web1], state: {} });
+  await expect(hosts.run(toStep([withRollback(config, loginCheck()), sshd]), 'web1')).rejects.toThrow(
+    'loginCheck cannot test file',
+  );
+  expect(hosts.appliedChanges).toEqual([]);
 
-test('level 5 refuses it before any change, and level 4 gives a note', async () => {
-  const step = toStep([withRollback(config, loginCheck()), sshd]);
-  const strict = createHosts(5);
-  await expect(strict.run(step, 'web1')).rejects.toThrow('loginCheck cannot test file');
-  expect(strict.appliedChanges).toEqual([]);
-
-  const { notes, appliedChanges } = await createHosts(4).run(step, 'web1');
-  expect(notes).toEqual([expect.stringContaining('loginCheck cannot test file')]);
+  const accepting = acceptNotes(service('ssh', { running: true, reloadOn: [config] }), 'check-before-handler');
+  const { appliedChanges } = await hosts.run(toStep([withRollback(config, loginCheck()), accepting]), 'web1');
   expect(appliedChanges).toHaveLength(2);
 });

@@ -1,13 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { afterEach, describe, expect, it, onTestFinished } from 'vitest';
-import { currentRun, resetProcessRun } from '../../../../lib/core/run.ts';
-import { onProjectNote } from '../../../../lib/core/warning.ts';
-import { authorizedKeys, sh, user } from '../../../../lib/index.ts';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { acceptNotes, authorizedKeys, sh, user } from '../../../../lib/index.ts';
 import { shells } from '../../../support/resource-harness.ts';
 import { startSshd } from '../../../support/sshd.ts';
 import { expectFailure, machine } from '../machine.ts';
-
-afterEach(() => resetProcessRun());
 
 const byKey = { KONVERGE_LOGIN_USER: 'ada', KONVERGE_LOGIN_KEYS: 'SHA256:a', KONVERGE_LOGIN_CONNECTION: 'a 1 b 22' };
 const lock = user('ada', { locked: true });
@@ -40,7 +36,6 @@ describe.each(shells)('under %s', (shell) => {
 
   it('locks its own login if keys go on working', async () => {
     const { host, keys, logIn } = await withSshd(shell, 'yes');
-    currentRun().settings = { strictLevel: 5, accepted: [] };
     await host.sh(sh`useradd -m -p '*' ada; echo 'ada ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ada`);
     expect(await host.ensure(lock, { ...byKey, SUDO_USER: 'ada' })).toEqual(['lock password']);
     expect(await host.notes(keys)).toEqual([]);
@@ -51,20 +46,16 @@ describe.each(shells)('under %s', (shell) => {
     ['UsePAM is off', 'no', byKey],
     ['used no key', 'yes', { ...byKey, KONVERGE_LOGIN_KEYS: '' }],
     ['needs it for sudo', 'yes', { ...byKey, SUDO_USER: 'ada' }],
-  ])('locking its own login is a mistake of level 5: %s', async (reason, usePam, login) => {
+  ])('locking its own login is a fault: %s', async (reason, usePam, login) => {
     const { host } = await withSshd(shell, usePam);
     await host.sh(sh`useradd -m -p '*' ada; useradd -m -p '*' bob; echo 'ada ALL=(ALL) ALL' >/etc/sudoers.d/ada`);
-    currentRun().settings = { strictLevel: 5, accepted: [] };
     await expectFailure(host, lock, 'Refused', shadow, login);
     expect(await host.ensure(user('bob', { locked: true }), login)).toEqual(['lock password']);
 
-    currentRun().settings = { strictLevel: 4, accepted: [] };
-    const notes = [];
-    onProjectNote((text, id) => notes.push([id, text]));
-    expect(await host.ensure(lock, login)).toEqual(['lock password']);
-    expect(notes).toEqual([['login-locked', expect.stringContaining(reason)]]);
-
-    currentRun().settings = { strictLevel: 5, accepted: [] };
+    await expect(host.ensure(lock, login)).rejects.toThrow(reason);
+    expect(await host.ensure(acceptNotes(user('ada', { locked: true }), 'login-locked'), login)).toEqual([
+      'lock password',
+    ]);
     expect(await host.ensure(lock, login), 'a lock that exists').toEqual([]);
   });
 });

@@ -1,26 +1,22 @@
 import { hash } from 'node:crypto';
 import { writeFile } from 'node:fs/promises';
 import { assert, expect, test } from 'vitest';
-import { currentRun } from '../../../../lib/core/run.ts';
-import { type AnyResource, file, service, sh, takeover, tasks } from '../../../../lib/index.ts';
-import { takeoverAtLevel } from '../../../../lib/internal.ts';
+import { type AnyResource, acceptNotes, file, service, sh, takeover, tasks } from '../../../../lib/index.ts';
 import { converge, probeOn, runOn, shells } from '../../../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../../../support/role-machine.ts';
 import { sandbox } from '../../../support/sandbox.ts';
-import { captureWarnings } from '../../core/warnings.ts';
 
 const path = "/etc/shop's settings.conf";
 const managed = file(path, { content: '# Managed by konverge\nport 2\n' });
 
-async function strictHost(content: string) {
-  currentRun().settings = { strictLevel: 2, accepted: [] };
+async function hostWith(content: string) {
   const host = await sandbox({ layers: ['/usr/local'] });
   await host.put(path, content);
   return host;
 }
 
 test.each(shells)('%s: a foreign file is refused, and copied once if that is allowed', async (shell) => {
-  const host = await strictHost('port 1\n');
+  const host = await hostWith('port 1\n');
   const { environment } = host;
   await expect(converge(shell, takeover('shop', { of: [managed] }), environment)).rejects.toMatchObject({
     code: 'Refused',
@@ -40,14 +36,14 @@ test.each(shells)('%s: a foreign file is refused, and copied once if that is all
   expect((await runOn(shell, sh`stat -c %a /var/lib/konverge/replaced`, environment)).stdout.toString()).toBe('700\n');
 });
 
-test('a project below strict level 2 keeps the copy without an option', async () => {
-  const { environment } = await strictHost('port 1\n');
-  currentRun().settings = { strictLevel: 1, accepted: [] };
-  expect(await converge('dash', takeover('shop', { of: [managed] }), environment)).toHaveLength(1);
+test('an accepted foreign file is still copied', async () => {
+  const { environment } = await hostWith('port 1\n');
+  const accepting = acceptNotes(takeover('shop', { of: [managed] }), 'foreign-file');
+  expect(await converge('dash', accepting, environment)).toHaveLength(1);
 });
 
 test("the headers of all releases, an empty file and a package's default are not foreign", async () => {
-  const host = await strictHost('');
+  const host = await hostWith('');
   const { environment } = host;
   await host.put('/var/lib/ucf/hashfile', `${hash('md5', 'from ucf\n')}  ${path}\n`);
   const conffile = file('/etc/debian_version', { content: 'other\n' });
@@ -64,7 +60,7 @@ test("the headers of all releases, an empty file and a package's default are not
 });
 
 test("a file without a header is konverge's if it has the content, or once konverge has written it", async () => {
-  const { environment } = await strictHost('port 1\n');
+  const { environment } = await hostWith('port 1\n');
   const withPort = (port: number) => file(path, { content: `port ${port}\n` });
   const [one, two, three] = [withPort(1), withPort(2), withPort(3)];
   const check = (resource: AnyResource) => converge('dash', takeover('shop', { of: [resource] }), environment);
@@ -77,8 +73,7 @@ test("a file without a header is konverge's if it has the content, or once konve
 });
 
 test.each(shells)('%s: a new program or unit protects what it hides, unless a package has that', async (shell) => {
-  const host = await strictHost('');
-  currentRun().settings = { strictLevel: 3, accepted: [] };
+  const host = await hostWith('');
   const check = (target: string) =>
     converge(shell, takeover('shop', { of: [file(target, { content: 'new' })] }), host.environment);
   await host.put('/usr/local/bin/shop', 'by hand');
@@ -93,25 +88,17 @@ test.each(shells)('%s: a new program or unit protects what it hides, unless a pa
   expect(await check('/usr/local/sbin/shop')).toEqual([]);
 });
 
-test('at strict level 2, a hidden file and a role that gained the check later get a copy and a note', async () => {
-  const warnings = captureWarnings();
-  const host = await strictHost('port 1\n');
+test('the refusal lists the files that are replaced and those that are hidden', async () => {
+  const host = await hostWith('port 1\n');
   await host.put('/usr/local/bin/shop', 'by hand');
   const wrapper = file('/usr/local/sbin/shop', { content: 'new' });
-  const later = takeoverAtLevel(3, 'later', { of: [managed] });
-  expect(await converge('dash', takeover('shop', { of: [wrapper] }), host.environment)).toHaveLength(1);
-  expect(await converge('dash', later, host.environment)).toHaveLength(1);
-  expect(warnings).toEqual([expect.stringContaining('shop hides'), expect.stringContaining('later replaces')]);
   await expect(converge('dash', takeover('shop', { of: [wrapper, managed] }), host.environment)).rejects.toThrow(
     `${path}; it hides files that konverge did not write: /usr/local/bin/shop`,
   );
-
-  currentRun().settings = { strictLevel: 3, accepted: [] };
-  await expect(converge('dash', later, host.environment)).rejects.toThrow('later replaces');
 });
 
 test.each(shells)('%s: an overwritten file of an installed role is copied without an option', async (shell) => {
-  const host = await strictHost('port 1\n');
+  const host = await hostWith('port 1\n');
   const { environment } = host;
   const installed = takeover('shop', { of: [managed], isOwn: sh`true` });
   await expect(converge(shell, installed, environment)).rejects.toThrow('did not write');
@@ -132,7 +119,6 @@ test('an overwritten file is drift for the role whose content the service has lo
     tasks('shop', ({ ensure }) => ensure(managed, shop)),
   );
   await host.put(path, 'port 3\n');
-  currentRun().settings = { strictLevel: 2, accepted: [] };
   const other = file(path, { content: '# Managed by konverge\nport 4\n' });
   await expect(converge('dash', takeover('other', { of: [other] }), host.environment)).rejects.toThrow('did not write');
   expect(await converge('dash', takeover('shop', { of: [managed] }), host.environment)).toHaveLength(1);

@@ -1,8 +1,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';
-import { currentRun } from '../../../../lib/core/run.ts';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   absent,
   acceptNotes,
@@ -55,11 +54,6 @@ beforeAll(async () => {
 }, 120_000);
 afterAll(() => rm(dir, { recursive: true }));
 
-const setLevel = (strictLevel: number): void => {
-  currentRun().settings = { strictLevel, accepted: [] };
-};
-beforeEach(() => setLevel(3));
-
 async function host(manager: keyof typeof repos, ...installed: readonly string[]): Promise<PackageSandbox> {
   const box = await packageSandbox();
   await box.inside(
@@ -95,7 +89,7 @@ async function expectInBothModes(box: PackageSandbox, steps: readonly Step[], li
   expect([await run(box, steps, true), await run(box, steps)]).toEqual([lines, lines]);
 }
 
-const losesWall = 'Refused: installing rival removes wall, which role base declares';
+const losesWall = 'Refused: installing rival removes wall, which role base declares [declared-package-removed]';
 const alsoRemoves = (action: string, name: string): string =>
   `[package-removed] ${action} also removes ${name}; if that is intended, declare pkgAbsent(['${name}'])`;
 
@@ -108,7 +102,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
     });
     await expectInBothModes(box, [role('app', pkg('rival')), later], [losesWall]);
     expect(await run(box, [role('base', pkg('nfs'), pkgAbsent('rpc'))])).toEqual([
-      'Refused: pkgAbsent rpc removes nfs, which role base declares',
+      'Refused: pkgAbsent rpc removes nfs, which role base declares [declared-package-removed]',
     ]);
     expect(await run(box, [role('base', pkg(['wall', 'nfs']))])).toEqual([]);
   });

@@ -1,11 +1,11 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { beforeEach, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { withFlags } from '../../../lib/cli/custom-flags.ts';
 import { parseFlags } from '../../../lib/cli/flags.ts';
 import { playbookCommand } from '../../../lib/cli/main.ts';
-import { reportMistake } from '../../../lib/core/mistakes.ts';
+import { reportFault } from '../../../lib/core/faults.ts';
 import { defineInventory, groupVars, play, playbook, type RoleContext, tasks } from '../../../lib/index.ts';
 import { runInProcess } from '../../support/in-process.ts';
 import { tempDir } from '../../support/resource-harness.ts';
@@ -13,6 +13,8 @@ import { tempDir } from '../../support/resource-harness.ts';
 // The playbook's file is only compiled, and its steps are passed in. test/package runs whole projects.
 
 type Body = (context: RoleContext, vars: { readonly shop: { readonly port: number } }) => Promise<unknown>;
+
+beforeEach(() => void vi.stubEnv('KONVERGE_TYPE_CHECK', undefined));
 
 async function createProject(settings: unknown, source = 'export const port: number = 80;') {
   const folder = await tempDir();
@@ -37,75 +39,79 @@ async function createProject(settings: unknown, source = 'export const port: num
 
 const typo = "export const port: number = 'http';";
 const typeError = "site.ts:1:14  Type 'string' is not assignable to type 'number'. (TS2322) [type-error]";
-const mistake = {
+const fault = {
   id: 'port',
-  level: 1,
   at: 'roles/shop.ts:3',
   message: 'the port is text',
   fix: 'write a number',
 } as const;
 
-test('a strict project lists all mistakes, and is refused', async () => {
-  const { run } = await createProject({ strict: true }, typo);
-  expect(await run(['--validate'], async () => reportMistake(mistake))).toEqual({
+test('a project lists all its faults, and is refused', async () => {
+  const { run } = await createProject(undefined, typo);
+  expect(await run(['--validate'], async () => reportFault(fault))).toEqual({
     code: 3,
     stdout: '',
-    stderr: `✖ 2 probable mistakes in a strict project; no host was contacted:
+    stderr: `✖ 2 faults in the project; no host was contacted:
   ${typeError}
   roles/shop.ts:3  the port is text [port]
       fix: write a number
-  fix:     correct them, or pass --no-strict to run anyway
+  fix:     correct them; if you intend one, add its id to konverge.accept in package.json
 `,
   });
 });
 
 test.each([
-  [undefined, [], 0],
-  [{ strict: false }, [], 0],
-  [undefined, ['--strict'], 3],
-  [{ strict: true }, ['--no-strict'], 0],
-])('with the setting %j and the flags %j, a type error gives the exit code %i', async (settings, flags, code) => {
-  vi.stubEnv('KONVERGE_TYPE_CHECK', undefined);
+  [{ strict: false }, []],
+  [undefined, ['--strict']],
+  [undefined, ['--no-strict']],
+])('with the setting %j and the flags %j, a type error fails --validate', async (settings, flags) => {
   const result = await (await createProject(settings, typo)).run(['--validate', ...flags]);
-  expect(result).toMatchObject({
-    code,
-    stderr: expect.stringContaining(`${code === 0 ? 'note:' : ' '} ${typeError}\n`),
+  expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining(`  ${typeError}\n`) });
+});
+
+test('KONVERGE_TYPE_CHECK=0 skips the type check', async () => {
+  vi.stubEnv('KONVERGE_TYPE_CHECK', '0');
+  expect(await (await createProject(undefined, typo)).run(['--validate', '--strict'])).toMatchObject({ code: 0 });
+});
+
+test.each([
+  [{ strict: 5 }, 0, 'has no setting konverge.strict, and ignores it [project-settings]'],
+  [{ newer: true }, 0, 'has no setting konverge.newer'],
+  [{ accept: 'empty-group' }, 3, 'konverge.accept is not a list'],
+  [{ id: '' }, 3, 'konverge.id is not a name'],
+  ['strict', 3, 'the field konverge is not an object'],
+])('the settings %j exit with %i', async (settings, code, text) => {
+  const { run } = await createProject(settings);
+  expect(await run(['--validate'])).toMatchObject({ code, stderr: expect.stringContaining(text) });
+});
+
+test('an unknown setting leaves the others in force', async () => {
+  const { run } = await createProject({ accept: ['type-error'], newer: true }, typo);
+  expect(await run(['--validate'], async () => reportFault(fault))).toMatchObject({
+    code: 3,
+    stderr: expect.stringContaining('1 fault in the project'),
   });
 });
 
 test.each([
-  [{ stirct: true }, [], 0, 'has no setting konverge.stirct'],
-  [{ strict: 2, newer: true }, [], 0, 'has no setting konverge.newer'],
-  [{ strict: 2, accept: 'empty-group' }, [], 3, 'konverge.accept is not a list'],
-  [{ accept: 'empty-group' }, [], 0, 'konverge.accept is not a list'],
-  [{ strict: '2' }, [], 3, 'konverge.strict is not a whole number'],
-  [{ strict: '2' }, ['--no-strict'], 0, 'konverge.strict is not a whole number'],
-  [{ strict: 'false' }, [], 0, 'konverge.strict is not a whole number'],
-  ['strict', [], 3, 'the field konverge is not an object'],
-])('the settings %j with %j exit with %i', async (settings, flags, code, text) => {
-  const { run } = await createProject(settings);
-  expect(await run(['--validate', ...flags])).toMatchObject({ code, stderr: expect.stringContaining(text) });
-});
-
-test('an unknown setting leaves the others in force', async () => {
-  const { run } = await createProject({ strict: 1, accept: ['type-error'], newer: true }, typo);
-  expect(await run(['--validate'], async () => reportMistake(mistake))).toMatchObject({
-    code: 3,
-    stderr: expect.stringContaining('1 probable mistake in a strict project'),
-  });
-});
-
-test('a strict project without tsconfig.json is valid, with one note', async () => {
-  const { folder, run } = await createProject({ strict: true }, typo);
+  [typo, 3],
+  ['export const double = (n) => n * 2;\nexport const name: string = null;', 0],
+  // Correct with `strict`. Without it, the union is not narrowed.
+  [
+    'export const f = (r: { ok: true } | { ok: false; error: string }) => (r.ok ? "" : r.error);\nexport const g = (n) => n;',
+    0,
+  ],
+])('without a tsconfig.json, %j exits with %i', async (source, code) => {
+  const { folder, run } = await createProject(undefined, source);
   rmSync(join(folder, 'tsconfig.json'));
   expect(await run(['--validate'])).toMatchObject({
-    code: 0,
-    stderr: expect.stringMatching(/^note: types were not checked: .*\n$/),
+    code,
+    stderr: code === 0 ? '' : expect.stringContaining(typeError),
   });
 });
 
 test('a type error is printed beside the error that it may have caused', async () => {
-  const { code, stderr } = await (await createProject({ strict: true }, typo)).run(
+  const { code, stderr } = await (await createProject(undefined, typo)).run(
     ['--validate'],
     async (_, vars) => vars.shop.port,
   );
@@ -114,16 +120,16 @@ test('a type error is printed beside the error that it may have caused', async (
 });
 
 test('a listing checks no types', async () => {
-  expect(await (await createProject({ strict: true }, typo)).run(['--list-hosts'])).toEqual({
+  expect(await (await createProject(undefined, typo)).run(['--list-hosts'])).toEqual({
     code: 0,
     stdout: 'here\n',
     stderr: '',
   });
 });
 
-test("a playbook's own flag --strict does not make the run strict", () => {
-  const { specs } = withFlags({ flags: z.object({ strict: z.boolean() }), book: () => playbook('own', () => []) });
-  expect(parseFlags(['--strict'], specs)).toMatchObject({ strict: undefined, custom: { strict: true } });
+test("a playbook's own flag --no-strict does not loosen the run", () => {
+  const { specs } = withFlags({ flags: z.object({ 'no-strict': z.boolean() }), book: () => playbook('own', () => []) });
+  expect(parseFlags(['--no-strict'], specs)).toMatchObject({ isStrict: true, custom: { 'no-strict': true } });
 });
 
 test('the fix for a number in -e survives the shell', async () => {

@@ -1,0 +1,170 @@
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeEach, expect, test, vi } from 'vitest';
+import { HostSession } from '../../../lib/connection/host-session.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
+import {
+  acceptNotes,
+  command,
+  defineInventory,
+  type Ensurable,
+  type Fault,
+  groupVars,
+  play,
+  playbook,
+  type Resource,
+  run,
+  sh,
+  tasks,
+  z,
+} from '../../../lib/index.ts';
+import { refuseFault } from '../../../lib/internal.ts';
+import { localProject } from '../../support/local-project.ts';
+import { tempDir } from '../../support/resource-harness.ts';
+
+beforeEach(resetProcessRun);
+
+const ignored = { id: 'setting-ignored', message: 'the daemon ignores the setting', fix: 'repair it' };
+
+/** Has its desired state, which is in effect only once `path` exists. */
+const setting = (path: string, fault: Fault = ignored): Resource<boolean> => ({
+  kind: 'setting',
+  id: 'port',
+  probe: {
+    script: sh`[ ! -e ${path} ] || echo repaired`,
+    parse: (output) => output.length > 0,
+    faults: (isRepaired) => (isRepaired ? [] : [fault]),
+  },
+  diff: () => [],
+  apply: async () => undefined,
+});
+
+const touch = (path: string) => command(`touch`, { unless: sh`test -e ${path}`, run: sh`touch ${path}` });
+
+const bookOf = (...roles: readonly Ensurable[]) =>
+  playbook('site', ({ all }) => [
+    play(
+      'Test',
+      all,
+      roles.map((resources, i) => tasks(`role${i}`, ({ ensure }) => ensure(resources))),
+    ),
+  ]);
+
+async function createProject(hosts = ['web1'], accept: readonly string[] = []) {
+  const folder = await tempDir();
+  const cli = localProject(folder, hosts);
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ type: 'module', konverge: { accept } }));
+
+  async function runBook(book: ReturnType<typeof bookOf>, ...args: readonly string[]) {
+    resetProcessRun();
+    const { code, stdout } = await cli(book, '--json', ...args);
+    const events = stdout
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
+    const ofType = (type: string) => events.filter((event) => event.type === type);
+    const notes = ofType('note').filter(({ id }) => id === ignored.id);
+    return { code, failures: ofType('host-failed'), notes, trips: ofType('run-end')[0].recap[0].trips };
+  }
+  return { folder, runBook, repaired: join(folder, 'repaired'), other: join(folder, 'other') };
+}
+
+test('a fault that remains fails its host after the later steps, which keep their changes', async () => {
+  const { runBook, repaired, other } = await createProject();
+  const { code, failures } = await runBook(bookOf(setting(repaired), touch(other)));
+  expect([code, existsSync(other)]).toEqual([2, true]);
+  expect(failures.map(({ error }) => error)).toMatchObject([
+    {
+      code: 'NotInEffect',
+      id: 'setting-ignored',
+      message: 'the daemon ignores the setting [setting-ignored]',
+      fix: 'repair it',
+      place: { host: 'web1', role: 'role0', resource: 'setting port' },
+    },
+  ]);
+});
+
+test('a later command repairs it, which --check cannot know', async () => {
+  const { runBook, repaired } = await createProject();
+  const book = bookOf(setting(repaired), touch(repaired));
+  expect(await runBook(book, '--check')).toMatchObject({
+    code: 0,
+    notes: [{ text: expect.stringMatching(/^may fail.*the daemon ignores the setting/) }],
+  });
+  expect(await runBook(book)).toMatchObject({ code: 0, notes: [] });
+});
+
+test('--check fails a host that needs no change', async () => {
+  const { runBook, repaired } = await createProject();
+  expect(await runBook(bookOf(setting(repaired)), '--check', '--exit-code')).toMatchObject({ code: 2 });
+});
+
+test('only a suspected fault costs a round trip', async () => {
+  const { runBook, repaired } = await createProject();
+  const suspected = await runBook(bookOf(setting(repaired)));
+  writeFileSync(repaired, '');
+  expect((await runBook(bookOf(setting(repaired)))).trips).toBe(suspected.trips - 1);
+});
+
+test('a probe that fails at the end does not clear the fault', async () => {
+  const { runBook, repaired, other } = await createProject();
+  const resource = setting(repaired);
+  const failing = { ...resource, probe: { ...resource.probe, script: sh`[ ! -e ${other} ]` } };
+  expect((await runBook(bookOf(failing, touch(other)))).failures).toMatchObject([{ error: { id: ignored.id } }]);
+});
+
+test('it is lifted for one host, for one resource, or by another declaration', async () => {
+  const { runBook, repaired, other } = await createProject(['web1', 'web2'], ['web2: setting-ignored']);
+  expect((await runBook(bookOf(setting(repaired)))).failures).toMatchObject([{ host: 'web1' }]);
+  expect((await runBook(bookOf(acceptNotes(setting(repaired), ignored.id)))).code).toBe(0);
+
+  writeFileSync(other, '');
+  const excusable = setting(repaired, { ...ignored, isIntended: (declared) => declared.has('command touch') });
+  expect([(await runBook(bookOf(excusable))).code, (await runBook(bookOf(excusable, touch(other)))).code]).toEqual([
+    2, 0,
+  ]);
+});
+
+test('--resume repeats the role whose fault has failed the host', async () => {
+  const { runBook, repaired, other } = await createProject(['web1', 'web2']);
+  const flaky = tasks('flaky', async ({ host }) => {
+    if (host.name === 'web2' && process.env['FLAKY'] === '1') throw new Error('web2 fails');
+  });
+  const broken = tasks('broken', ({ ensure, host }) => ensure(host.name === 'web1' && setting(repaired), touch(other)));
+  const book = playbook('site', ({ all }) => [play('Test', all, [broken, flaky])]);
+  writeFileSync(other, '');
+
+  vi.stubEnv('FLAKY', '1');
+  expect((await runBook(book)).failures).toHaveLength(2);
+  vi.stubEnv('FLAKY', '0');
+  expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
+});
+
+test.each([
+  ['its declaration', (path: string) => ({ ...touch(path), faults: [ignored] }), 3],
+  ['its state', (path: string) => ({ ...touch(path), refuse: () => refuseFault(ignored) }), 2],
+])('--no-strict goes on despite a fault in %s, and fails at the end', async (_, create, strictCode) => {
+  const { folder, other } = await createProject();
+  const lock = vi.spyOn(HostSession.prototype, 'lock').mockResolvedValue();
+  const options = { inventory: join(folder, 'hosts.ts') };
+  try {
+    expect([(await run(bookOf(create(other)), options)).exitCode, existsSync(other)]).toEqual([strictCode, false]);
+    expect(await run(bookOf(create(other)), { ...options, strict: false })).toMatchObject({
+      exitCode: 2,
+      notes: expect.arrayContaining([expect.objectContaining({ id: ignored.id })]),
+      failures: [{ host: 'web1', error: { id: ignored.id } }],
+    });
+    expect(existsSync(other)).toBe(true);
+  } finally {
+    lock.mockRestore();
+  }
+});
+
+test('run() refuses a fault that the program has made while it built the playbook, each time', async () => {
+  const project = await tempDir();
+  const vars = groupVars(project, z.object({}));
+  const inventory = defineInventory({ vars, hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });
+  const book = bookOf(touch(String({})));
+  for (const _ of [1, 2])
+    expect(await run(book, { inventory, project, validate: true })).toMatchObject({ error: { id: 'object-as-text' } });
+});

@@ -8,7 +8,7 @@ import { sourceAliases } from './test/support/source-aliases.ts';
 
 // `vitest --mode NAME` selects one of the suites at the end of this file.
 
-// Hundreds of tests start a playbook of this repository, whose types `npm run types` checks. A strict project ignores this.
+// Hundreds of tests start a playbook of this repository, whose types `npm run types` checks.
 process.env['KONVERGE_TYPE_CHECK'] ??= '0';
 
 const machine = 'test/support/machine-setup.ts';

@@ -23,7 +23,7 @@ export const inProject = (line: string, input = ''): string =>
   execSync(line.replace('npx konverge', `node ${resolve('dist/program.js')}`), {
     cwd: exampleProject,
     // `secrets keygen` writes to the home directory.
-    env: { ...process.env, HOME: exampleProject },
+    env: { ...process.env, HOME: exampleProject, KONVERGE_TYPE_CHECK: undefined },
     encoding: 'utf8',
     input,
     stdio: 'pipe',

@@ -21,7 +21,7 @@ import { mispredictions, planRounds } from './rounds.ts';
 const seed = Number(process.env['KONVERGE_SEED'] ?? Date.now() % 1e9);
 const rounds = await planRounds(seed);
 
-describe.sequential(`damage, KONVERGE_SEED=${seed}`, () => {
+describe(`damage, KONVERGE_SEED=${seed}`, { concurrent: false }, () => {
   it('the cluster starts converged', () => {
     const run = site();
     expect(run.failures).toEqual([]);

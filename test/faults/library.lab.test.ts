@@ -34,7 +34,7 @@ beforeAll(() => {
 function createProject(name: string, entry: unknown, seconds: number) {
   mkdirSync(join(folder, name, 'group_vars'), { recursive: true });
   const files = {
-    'package.json': JSON.stringify({ type: 'module', konverge: { strict: 2, accept: [`accepted-by-${name}`] } }),
+    'package.json': JSON.stringify({ type: 'module', konverge: { accept: [`accepted-by-${name}`] } }),
     'hosts.ts': `import { defineInventory, groupVars, z } from 'konverge';
 export const inventory = defineInventory({ vars: groupVars('group_vars', z.object({})), hosts: { ${name}: ${JSON.stringify(entry)} }, groups: {} });`,
     'site.ts': `import { command, play, playbook, sh, tasks } from 'konverge';

@@ -10,7 +10,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve as resolvePath } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
@@ -32,7 +32,6 @@ type Change = Scenario['change'];
 const folder = mkdtempSync(join(tmpdir(), 'konverge-login-'));
 const knownHostsOf = (host: Host): string => join(folder, host);
 const playbook = 'test/faults/login-check/site.ts';
-const strictPlaybook = join(folder, 'site.ts');
 const hostKeys = new Map<Host, string>();
 const timings: string[] = [];
 
@@ -50,11 +49,6 @@ beforeAll(() => {
     knowHost(host, 22);
   }
   appendFileSync(knownHostsOf('en38'), `${hostEntry('en39').address} ${hostKeys.get('en39')}\n`);
-
-  const project = { type: 'module', konverge: { strict: 5, accept: ['types-not-checked'] } };
-  writeFileSync(join(folder, 'package.json'), JSON.stringify(project));
-  const source = `import { start } from ${JSON.stringify(resolvePath(playbook))};\nawait start(import.meta);\n`;
-  writeFileSync(strictPlaybook, source);
 }, 900_000);
 
 afterAll(() => {
@@ -83,18 +77,10 @@ const canLogIn = (host: Host, login: Login): Promise<boolean> =>
   );
 
 /** @param killAfter - the kind of the resource after whose change the controller gets SIGKILL */
-async function site(
-  host: Host,
-  login: Login,
-  what: Omit<Scenario, 'address' | 'ssh'> & { isStrict?: true },
-  killAfter?: string,
-) {
+async function site(host: Host, login: Login, what: Omit<Scenario, 'address' | 'ssh'>, killAfter?: string) {
   const settings = { user: 'root', port: 22, identity: keyPath, knownHosts: knownHostsOf(host), transport: 'node-ssh' };
   const LOGIN_SCENARIO = JSON.stringify({ ...what, address: hostEntry(host).address, ssh: { ...settings, ...login } });
-  const args = playbookArgs(what.isStrict ? strictPlaybook : playbook, [
-    '--inventory',
-    'test/faults/login-check/hosts.ts',
-  ]);
+  const args = playbookArgs(playbook, ['--inventory', 'test/faults/login-check/hosts.ts']);
   const child = spawn(process.execPath, args, {
     env: { ...env(), LOGIN_SCENARIO },
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -192,13 +178,15 @@ async function expectRollback(host: Host, change: Change, isKilled: boolean, loc
 
 function testLockout(host: Host, change: Change, lockout: Lockout): void {
   const name = `${lockout.title ?? change} as ${lockout.login.user}`;
-  test.sequential(`${name} is rolled back`, () => expectRollback(host, change, false, lockout));
-  test.sequential(`${name} is rolled back after SIGKILL`, () => expectRollback(host, change, true, lockout));
+  test(`${name} is rolled back`, { concurrent: false }, () => expectRollback(host, change, false, lockout));
+  test(`${name} is rolled back after SIGKILL`, { concurrent: false }, () =>
+    expectRollback(host, change, true, lockout),
+  );
 }
 
 /** The second move starts from a port that known_hosts names. */
 function testExampleRole(host: Host, title: string, setUp = ':', login: Login = {}): void {
-  test.sequential(`the example role moves the port ${title}`, async () => {
+  test(`the example role moves the port ${title}`, { concurrent: false }, async () => {
     await runOn(host, `${removeChanges}\n${setUp}`);
     await expectChange(host, login, { change: 'role' });
     for (const [port, newPort] of [
@@ -214,7 +202,7 @@ function testExampleRole(host: Host, title: string, setUp = ':', login: Login = 
 }
 
 function testSlowLogin(host: Host, pamType: string, login: Login): void {
-  test.sequential(`a login that takes 35 s in PAM's ${pamType} is kept`, async () => {
+  test(`a login that takes 35 s in PAM's ${pamType} is kept`, { concurrent: false }, async () => {
     await runOn(host, removeChanges);
     await expectChange(host, login, { change: 'slow', pamType });
     expect(await site(host, login, { change: 'slow', pamType, timeoutMultiplier: 4 })).toMatchObject(unchanged);
@@ -236,7 +224,7 @@ describe.concurrent('en31', () => {
   testLockout('en31', 'port', { login: ops });
   testLockout('en31', 'AllowUsers', { login: ops });
   testLockout('en31', 'key options', { login: ops, setUp: plainKeys });
-  test.sequential('a change of the user succeeds', async () => {
+  test('a change of the user succeeds', { concurrent: false }, async () => {
     await expectChange('en31', root, { change: 'user' });
     expect(await canLogIn('en31', root)).toBe(false);
     expect(await site('en31', ops, { change: 'user' })).toMatchObject(unchanged);
@@ -280,10 +268,11 @@ describe.concurrent('en36', () => {
 
 describe.concurrent('en37', () => {
   testLockout('en37', 'firewall', { title: 'ufw', login: root, setUp: inactiveUfw });
-  test.sequential('a change that also cuts the connection is rolled back', () =>
-    expectRollback('en37', 'cut', false, { login: root, setUp: withoutUfw }));
+  test('a change that also cuts the connection is rolled back', { concurrent: false }, () =>
+    expectRollback('en37', 'cut', false, { login: root, setUp: withoutUfw }),
+  );
 
-  test.sequential("the user's own ControlMaster does not count as a login", async ({ onTestFinished }) => {
+  test("the user's own ControlMaster does not count as a login", { concurrent: false }, async ({ onTestFinished }) => {
     const socket = join(folder, 'master');
     const master = spawn('ssh', ['-MN', '-S', socket, ...sshArguments('en37', root)], { stdio: 'ignore' });
     onTestFinished(() => void master.kill());
@@ -294,12 +283,12 @@ describe.concurrent('en37', () => {
 });
 
 describe.concurrent('en19', () => {
-  test.sequential('a strict project refuses a reload after the check', async () => {
-    expect(await site('en19', root, { change: 'late reload', isStrict: true })).toMatchObject({ end: 3, changed: [] });
+  test('a reload after the check is refused', { concurrent: false }, async () => {
+    expect(await site('en19', root, { change: 'late reload' })).toMatchObject({ end: 3, changed: [] });
     expect(await canLogIn('en19', root)).toBe(true);
   });
 
-  test.sequential('a strict project rolls back rules that an inactive ufw.service has not loaded', async () => {
+  test('it rolls back rules that an inactive ufw.service has not loaded', { concurrent: false }, async () => {
     await runOn(
       'en19',
       `${inactiveUfw}; systemctl stop ufw; ufw allow 22/tcp; ufw --force enable; systemctl enable ufw`,
@@ -307,7 +296,7 @@ describe.concurrent('en19', () => {
     const before = await runOn('en19', readState);
     expect(before).toContain('Status: active');
 
-    const run = await site('en19', root, { change: 'ufw rules', isHarmful: true, isStrict: true });
+    const run = await site('en19', root, { change: 'ufw rules', isHarmful: true });
     expect(run).toMatchObject({
       end: 2,
       errors: [expect.stringMatching(/service ufw is not running.*; rolled back /)],
@@ -315,14 +304,14 @@ describe.concurrent('en19', () => {
     expect(await runOn('en19', readState)).toBe(before);
   });
 
-  test.sequential('a rate limit causes no rollback', async () => {
+  test('a rate limit causes no rollback', { concurrent: false }, async () => {
     await runOn('en19', 'ufw limit 22/tcp');
     await expectChange('en19', root, { change: 'six checks' });
     const counters = await runOn('en19', 'iptables -nvxL ufw-user-limit; ufw disable');
     expect(counters).toMatch(/^ *[1-9]\d* +\d+ REJECT/m);
   });
 
-  test.sequential('the check of the firewall uses a port that an earlier group has moved', async () => {
+  test('the check of the firewall uses a port that an earlier group has moved', { concurrent: false }, async () => {
     await runOn('en19', inactiveUfw);
     await expectChange('en19', root, { change: 'move, then firewall' });
     expect(await canLogIn('en19', root)).toBe(false);
@@ -334,8 +323,9 @@ describe.concurrent('en19', () => {
 describe.concurrent('en39 behind en38', () => {
   const forwarding = { change: 'forwarding', behind: hostEntry('en39').address } as const;
 
-  test.sequential.each(['node-ssh', 'openssh'] as const)(
+  test.each(['node-ssh', 'openssh'] as const)(
     'a bastion that stops forwarding is rolled back (%s)',
+    { concurrent: false },
     async (transport) => {
       await Promise.all([runOn('en38', removeChanges), runOn('en39', removeChanges)]);
       const run = await site('en38', { transport }, { ...forwarding, isHarmful: true });

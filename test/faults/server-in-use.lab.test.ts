@@ -16,7 +16,7 @@ import { network } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
 import { mirroredContainerd, newestVersions } from '../lab/releases.ts';
 
-// A strict project imports the roles for a server that was set up by hand. nerdctl is the lab's stub.
+// A project imports the roles for a server that was set up by hand. nerdctl is the lab's stub.
 
 const host = 'xn05';
 const { address, ssh: login } = hostEntry(host);
@@ -113,10 +113,7 @@ beforeAll(async () => {
   mkdirSync(join(project, 'group_vars'));
   writeFileSync(join(project, 'group_vars/all.yaml'), '{}');
   symlinkSync(resolve('.'), join(project, 'node_modules/konverge'));
-  writeFileSync(
-    join(project, 'package.json'),
-    JSON.stringify({ type: 'module', konverge: { strict: 2, accept: ['types-not-checked'] } }),
-  );
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module' }));
   writeFileSync(
     join(project, 'hosts.ts'),
     `import { defineInventory, groupVars, z } from 'konverge';

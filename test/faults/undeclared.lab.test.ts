@@ -16,7 +16,7 @@ import { hostEntry } from '../lab/host-entry.ts';
 
 const host = 'xn05';
 const { address, ssh: login } = hostEntry(host);
-const konverge = { strict: 2, id: 'shop', accept: ['types-not-checked', 'empty-group'] };
+const konverge = { id: 'shop', accept: ['empty-group'] };
 const project = repository(
   new Map([
     ['package.json', JSON.stringify({ type: 'module', konverge })],

@@ -182,7 +182,7 @@ base.for(({ vars }) => vars.base).when(({ vars }) => vars.base.packages.length >
 
 describe('mistakes in a playbook', () => {
   it.each(typos)(
-    '$typo is refused in a new project, and is a note in an older one',
+    '$typo is refused with and without the settings of init, and runs only with --no-strict',
     async ({ word, typo, line, content }) => {
       const folder = copyOfStarter(typo);
       writeFiles(folder, shopProject(shopPlaybook.replace(word, typo)));
@@ -192,7 +192,11 @@ describe('mistakes in a playbook', () => {
       expect(existsSync(join(folder, 'out'))).toBe(false);
 
       await succeed(folder, 'npm pkg delete konverge');
-      expect(await run(folder, 'konverge site')).toMatchObject({ code: 0, stderr: expect.stringMatching(error) });
+      expect(await run(folder, 'konverge site')).toMatchObject({ code: 3, stderr: expect.stringMatching(error) });
+      expect(await run(folder, 'konverge site --no-strict')).toMatchObject({
+        code: 2,
+        stderr: expect.stringMatching(error),
+      });
       expect(readFileSync(join(folder, 'out'), 'utf8')).toBe(content);
     },
   );
@@ -207,9 +211,8 @@ describe('mistakes in a playbook', () => {
     const stderr = expect.stringMatching(
       /playbooks\/\w+\.ts {2}never calls main, so nothing has run \[missing-main\]\n +fix: .*await main/,
     );
-    for (const command of ['konverge site', 'tsx playbooks/site.ts', 'konverge upgrade'])
+    for (const command of ['konverge site', 'tsx playbooks/site.ts', 'konverge upgrade', 'konverge site --no-strict'])
       expect(await run(folder, command)).toEqual({ code: 3, stdout: '', stderr });
-    expect(await run(folder, 'konverge site --no-strict')).toEqual({ code: 0, stdout: '', stderr });
     for (const command of ['tsx names.ts', 'konverge --help'])
       expect(await run(folder, command)).toMatchObject({ code: 0, stderr: '' });
   });

@@ -1,6 +1,7 @@
-import { onTestFinished, vi } from 'vitest';
+import { vi } from 'vitest';
 import { ansiblePlaybook, ansibleRole } from '../../../entries/ansible.ts';
 import { tasks } from '../../../lib/index.ts';
+import { ansibleEnvironment } from '../../support/ansible.ts';
 import { type FaultCases, validate } from './case.ts';
 
 const repository = {
@@ -12,20 +13,24 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
   'roles/web/tasks/main.yml': '- debug: { msg: web }',
 };
 
+const withAnsible: typeof validate = (...args) => {
+  for (const [name, value] of Object.entries(ansibleEnvironment())) vi.stubEnv(name, value);
+  return validate(...args);
+};
+
 export const cases: FaultCases = {
   'ini-literal': (folder) =>
     validate(folder, { files: { ...repository, inventory: `${repository.inventory}[all:vars]\nlimit=1_000\n` } }),
   'ansible-vars-plugin'(folder) {
     vi.stubEnv('PATH', '/nonexistent');
-    onTestFinished(() => void vi.unstubAllEnvs());
     return validate(folder, { files: { ...repository, 'vars_plugins/store.py': '' } });
   },
   'ported-tag': (folder) =>
-    validate(folder, {
+    withAnsible(folder, {
       files: repository,
       steps: [tasks('web', async () => undefined), ansiblePlaybook('site.yml', { without: ['web'] })],
       args: ['--tags', 'config'],
     }),
   'false-as-text': (folder) =>
-    validate(folder, { files: repository, steps: [ansibleRole('web')], args: ['-e', 'wipe=false'] }),
+    withAnsible(folder, { files: repository, steps: [ansibleRole('web')], args: ['-e', 'wipe=false'] }),
 };

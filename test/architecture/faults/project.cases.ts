@@ -1,6 +1,6 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { onTestFinished, vi } from 'vitest';
+import { vi } from 'vitest';
 import { firewalld, sysctl } from '../../../entries/roles.ts';
 import { defineRole, file, secret, z } from '../../../lib/index.ts';
 import { planRole } from '../../../lib/testing/plan.ts';
@@ -8,7 +8,6 @@ import { ensuring, type FaultCases, validate, writeFiles } from './case.ts';
 
 function checkTypes(): void {
   vi.stubEnv('KONVERGE_TYPE_CHECK', undefined);
-  onTestFinished(() => void vi.unstubAllEnvs());
 }
 
 const clusterInventory = `import { defineInventory, groupVars } from 'konverge';
@@ -52,5 +51,8 @@ export const cases: FaultCases = {
   'eviction-defaults': (folder) =>
     validateCluster(folder, 'kubeadm: { kubelet: { evictionHard: { memory.available: 500Mi } } }'),
   'issuer-with-comma': (folder) =>
-    validateCluster(folder, 'kubeadm: { apiServer: { extraArgs: { service-account-issuer: "https://a,https://b" } } }'),
+    validateCluster(
+      folder,
+      'kubeadm: { apiServerExtraArgs: { service-account-issuer: "https://a.test,https://b.test" } }',
+    ),
 };

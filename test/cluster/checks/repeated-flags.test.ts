@@ -53,8 +53,8 @@ test.each([
     'issuer-with-comma',
     'one issuer',
   ],
-])('%s is the probable mistake %s', (settings, id, text) => {
+])('%s is the fault %s', (settings, id, text) => {
   expect(checkLayers({ all: `kubeadm: { ${settings} }` }).filter(({ host }) => host === 'mn01')).toMatchObject([
-    { severity: 'note', mistake: { id, level: 3 }, message: expect.stringContaining(text) },
+    { severity: 'note', faultId: id, message: expect.stringContaining(text) },
   ]);
 });

@@ -28,7 +28,7 @@ test('init creates a complete project in a new directory', async () => {
   expect(JSON.parse(read('Our Cluster/package.json'))).toMatchObject({
     name: 'our-cluster',
     type: 'module',
-    konverge: { strict: 5, id: expect.stringMatching(/^[a-z\d-]+-[\da-f]{8}$/) },
+    konverge: { id: expect.stringMatching(/^[a-z\d-]+-[\da-f]{8}$/) },
     dependencies: { konverge: `file:${relative(join(folder, 'Our Cluster'), root)}` },
     devDependencies: { typescript: expect.any(String), '@types/node': expect.any(String) },
   });
@@ -52,12 +52,12 @@ test('an existing package.json gets the missing entries and keeps its values, or
   const existing = { version: '1.0.0', name: 'x', devDependencies: { typescript: '5', konverge: 'file:k.tgz' } };
   writeFileSync(join(folder, 'package.json'), JSON.stringify(existing, undefined, '\t'));
   expect((await init('.')).stdout).toContain(
-    'updated  package.json: added "type": "module", konverge.strict, konverge.id, @types/node, tsx\n',
+    'updated  package.json: added "type": "module", konverge.id, @types/node, tsx\n',
   );
   expect(JSON.parse(read('package.json'))).toEqual({
     ...existing,
     type: 'module',
-    konverge: { strict: 5, id: expect.stringMatching(/^[a-z\d-]+-[\da-f]{8}$/) },
+    konverge: { id: expect.stringMatching(/^[a-z\d-]+-[\da-f]{8}$/) },
     devDependencies: {
       ...existing.devDependencies,
       tsx: expect.any(String),
@@ -68,7 +68,7 @@ test('an existing package.json gets the missing entries and keeps its values, or
   expect((await init('.')).stdout).toContain('kept     package.json\n');
 });
 
-test('a project that already has an inventory does not become strict', async () => {
+test('a project that already has an inventory keeps its default id', async () => {
   writeFileSync(join(folder, 'hosts.ts'), ownInventory);
   await init('.');
   expect(JSON.parse(read('package.json'))).not.toHaveProperty('konverge');

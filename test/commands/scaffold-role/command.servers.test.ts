@@ -137,7 +137,7 @@ token: "{{ lookup('password', 'tokens/' ~ inventory_hostname) }}"`,
   expect([(await site('--list-hosts')).code, listTokens()]).toEqual([0, []]);
   expect([(await site('--show-vars=w1')).code, listTokens()]).toEqual([0, ['w1']]);
   vi.stubEnv('KONVERGE_TYPE_CHECK', '0');
-  const validated = await site('--validate', '--no-strict');
+  const validated = await site('--validate');
   expect(validated.stderr).not.toContain('note:');
   expect([validated.code, listTokens()]).toEqual([0, ['w1', 'w2']]);
   const parse = (output: string) =>

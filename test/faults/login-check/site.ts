@@ -117,7 +117,4 @@ const step =
 
 const site = playbook('site', ({ all }) => [play('Change the login', all, [step])]);
 
-/** The playbook of a strict project calls it too. */
-export const start = (meta: ImportMeta) => main(meta, site);
-
-await start(import.meta);
+await main(import.meta, site);

@@ -26,9 +26,9 @@ import { tempDir } from '../../support/resource-harness.ts';
 beforeEach(() => void vi.spyOn(HostSession.prototype, 'lock').mockResolvedValue());
 afterEach(() => vi.restoreAllMocks());
 
-async function createProject({ strict = 0, accept = ['none'], timeoutMultiplier = 1 } = {}) {
+async function createProject({ accept = ['none'], timeoutMultiplier = 1 } = {}) {
   const project = await tempDir();
-  const konverge = { strict, accept: [...accept, 'types-not-checked'] };
+  const konverge = { accept };
   writeFileSync(join(project, 'package.json'), JSON.stringify({ konverge }));
   mkdirSync(join(project, 'group_vars'));
   const here = { address: '127.0.0.1', local: true, become: { method: 'none' }, timeoutMultiplier } as const;

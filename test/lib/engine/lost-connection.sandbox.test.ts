@@ -1,6 +1,6 @@
 // test/faults/lost-connection.servers.test.ts cuts each command of every resource.
 
-import { expect, onTestFinished, test, vi } from 'vitest';
+import { expect, test, vi } from 'vitest';
 import { acceptNotes, command, output, secret, sh } from '../../../lib/index.ts';
 import { machine } from '../resources/machine.ts';
 import { runWithCut, startServer, transports } from './cut-connection.ts';

@@ -50,7 +50,7 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
       tasks('late', async () => {}, { tags: ['site', 'config'] }),
       ansiblePlaybook('site.yml', { without: ['web_conf', 'late'] }),
     ];
-    const flags = ['--tags=site,config,carried,other,applied', '--skip-tags=slow', '--strict'];
+    const flags = ['--tags=site,config,carried,other,applied', '--skip-tags=slow'];
     const { code, stdout, stderr } = await run(steps, flags);
     const reported = new Set((stdout + stderr).match(/\w+ (?:selects|skips) tasks of the role \w+/g));
     expect([code, ...reported]).toEqual([
@@ -83,13 +83,16 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
     'roles/app/tasks/main.yml': `[${log('wiped', 'when: wipe')}, ${log('{{ size + 1 }} {{ label + other }} $PATH', 'become: false')}, ${log('$PWD')}]`,
   });
   const vars = ['wipe=false', 'size=1', 'label=v', 'other=false'].flatMap((text) => ['-e', text]);
-  const { errors, stdout } = await run([ansibleRole('app')], ['--limit=h1', ...vars]);
+  const { code, stdout: output, stderr } = await run([ansibleRole('app')], ['--limit=h1', ...vars]);
+  const reported = new Set((output + stderr).match(/-e \w+=false gives/g));
+  expect([code, ...reported, ...takeLog()]).toEqual([3, '-e other=false gives']);
+
+  const { errors } = await run([ansibleRole('app')], ['--limit=h1', ...vars.slice(0, -1), 'other=text']);
   expect([errors, ...takeLog()]).toEqual([
     {},
-    'h1 2 vfalse /usr/bin:/bin:/opt/login:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin',
+    'h1 2 vtext /usr/bin:/bin:/opt/login:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin',
     'h1 /root',
   ]);
-  expect(stdout.match(/-e \w+=false gives/g)).toEqual(['-e other=false gives']);
 });
 
 it('selects the same tasks of a port as Ansible does of its role', async () => {

@@ -26,9 +26,9 @@ async function createProject(files: Record<string, string>) {
   await write({ 'node_modules/@types/node/index.d.ts': 'interface ImportMeta { dirname: string }' });
   await write({ 'package.json': '{ "type": "module" }', 'tsconfig.json': config(), ...files });
   const check = async () => {
-    const mistakes = await checkTypes(folder, [join(folder, 'site.ts')]);
-    if (mistakes[0]?.id === 'types-not-checked') return mistakes[0].message;
-    return mistakes.map(({ at = '', message }) => `${resolve(at).replace(`${folder}/`, '')} ${message}`);
+    const faults = await checkTypes(folder, [join(folder, 'site.ts')]);
+    if (faults[0]?.id === 'types-not-checked') return faults[0].message;
+    return faults.map(({ at = '', message }) => `${resolve(at).replace(`${folder}/`, '')} ${message}`);
   };
   /** The compiler cannot start without a temporary folder. */
   const checkWithoutCompiler = async () => {
@@ -215,12 +215,12 @@ test('checks a project without a package of the option types, and refuses it onl
   expect(await project.check()).toEqual([]);
   await project.write({ 'site.ts': wrong });
   expect(await checkTypes(project.folder, [join(project.folder, 'site.ts')])).toMatchObject([
-    { level: 2, message: expect.stringContaining('TS2322') },
-    { level: 2, message: expect.stringContaining('not installed: absent/globals') },
+    { id: 'type-error', message: expect.stringContaining('TS2322') },
+    { id: 'type-error', message: expect.stringContaining('not installed: absent/globals') },
   ]);
 });
 
-test('a check that cannot run is a mistake of level 2', async () => {
+test('a check that cannot run is a fault', async () => {
   const { folder, write, check } = await createProject({
     'site.ts': `import 'roles';\n${wrong}`,
     'node_modules/roles/package.json': '{ "types": "index.d.ts" }',
@@ -230,16 +230,15 @@ test('a check that cannot run is a mistake of level 2', async () => {
   await write({ 'tsconfig.json': '{ "extends": "absent" }' });
   expect(await check()).toMatch(/^types were not checked: .* extends 'absent', which was not found/);
   rmSync(join(folder, 'tsconfig.json'));
-  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([
-    { id: 'types-not-checked', level: 2, message: expect.stringContaining('the project has no tsconfig.json') },
-  ]);
+  await write({ 'site.ts': wrong });
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error' }]);
 });
 
 test.each([
-  [1, withOptions({ types: ['node', 'tool'] })],
-  [2, withOptions({ types: ['./env.d.ts'] })],
-  [2, '{ "files": [], "references": [{ "path": "./node.json" }] }'],
-])('a type error has the level %i with %s', async (level, tsconfig) => {
+  withOptions({ types: ['node', 'tool'] }),
+  withOptions({ types: ['./env.d.ts'] }),
+  '{ "files": [], "references": [{ "path": "./node.json" }] }',
+])('a type error is found with %s', async (tsconfig) => {
   const types = { 'env.d.ts': '', 'node_modules/@types/tool/index.d.ts': '' };
   const { folder } = await createProject({
     'site.ts': wrong,
@@ -247,7 +246,7 @@ test.each([
     'node.json': config(),
     ...types,
   });
-  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error', level }]);
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error' }]);
 });
 
 test('accepts a directive that expects the error of an ignored option', async () => {

@@ -18,7 +18,6 @@ import {
 } from '../../../../lib/index.ts';
 import { formatChanges } from '../../../../lib/report/changes.ts';
 import { aptUpgradeExcept } from '../../../../lib/resources/packages/apt.ts';
-import { takeProjectNotes } from '../../../../lib/testing/project-notes.ts';
 import { runLocalPlay } from '../../../support/local-play.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
@@ -157,9 +156,8 @@ describe('apt', { timeout: 120_000 }, () => {
     for (const rival of [pkg('rival'), file])
       expect(await run(box, [role('base', pkg('wall')), role('app', rival)])).toEqual([losesWall]);
 
-    setLevel(2);
-    expect(await run(box, [role('base', pkg('wall')), role('app', pkg('rival'))])).toEqual([removal]);
-    expect(takeProjectNotes()).toEqual([expect.stringContaining('installing rival removes wall, which role base')]);
+    const accepting = acceptNotes(pkg('rival'), 'declared-package-removed');
+    expect(await run(box, [role('base', pkg('wall')), role('app', accepting)])).toEqual([removal]);
   });
 
   test('a host with AutomaticRemove gets its package, and keeps the declared ones', async () => {

@@ -1,30 +1,25 @@
 import { z } from 'zod';
+import { backupSettings } from '../kube/backup/vars.ts';
+import { etcdSettings } from '../kube/etcd/external/vars.ts';
 import { takeOverShape } from '../kube/host/replacement.ts';
-import { newerVar, renamedVar } from '../lib/internal.ts';
-import { backupSettings } from '../roles/backup/index.ts';
-import { buildkitSettings } from '../roles/buildkit/index.ts';
-import { cniPluginsSettings } from '../roles/cni-plugins/index.ts';
-import { containerdSettings } from '../roles/containerd/index.ts';
+import { buildkitSettings } from '../roles/buildkit/internal.ts';
+import { cniPluginsSettings } from '../roles/cni-plugins/internal.ts';
+import { containerdSettings } from '../roles/containerd/internal.ts';
 import { corednsSettings } from '../roles/coredns/internal.ts';
-import { crictlSettings } from '../roles/crictl/index.ts';
-import { etcdSettings } from '../roles/etcd/index.ts';
-import { firewalldSettings } from '../roles/firewalld/index.ts';
-import { firewallMode } from '../roles/firewalld/internal.ts';
-import { haproxySettings } from '../roles/haproxy/index.ts';
-import { helmSettings } from '../roles/helm/index.ts';
-import { keepalivedSettings } from '../roles/keepalived/index.ts';
-import { keepalivedPriority } from '../roles/keepalived/internal.ts';
-import { kubeImagesSettings } from '../roles/kube-images/index.ts';
-import { kubeconfigSettings } from '../roles/kubeconfig/index.ts';
-import { nerdctlSettings } from '../roles/nerdctl/index.ts';
+import { crictlSettings } from '../roles/crictl/internal.ts';
+import { firewalldSettings, firewallMode } from '../roles/firewalld/internal.ts';
+import { haproxySettings } from '../roles/haproxy/internal.ts';
+import { helmSettings } from '../roles/helm/internal.ts';
+import { keepalivedPriority, keepalivedSettings } from '../roles/keepalived/internal.ts';
+import { kubeImagesSettings } from '../roles/kube-images/internal.ts';
+import { kubeconfigSettings } from '../roles/kubeconfig/internal.ts';
+import { nerdctlSettings } from '../roles/nerdctl/internal.ts';
 import { patchSettings } from '../roles/os-patch/internal.ts';
-import { packagesSettings } from '../roles/package-repos/index.ts';
-import { preflightSettings } from '../roles/preflight/index.ts';
+import { packagesSettings } from '../roles/package-repos/internal.ts';
+import { preflightSettings } from '../roles/preflight/internal.ts';
 import { selinuxMode } from '../roles/selinux/internal.ts';
-import { kernelSettings } from '../roles/sysctl/index.ts';
-import { networkManager } from '../roles/sysctl/internal.ts';
+import { kernelSettings, networkManager } from '../roles/sysctl/internal.ts';
 import { ignoreRemovedApis } from '../roles/upgrade-preflight/internal.ts';
-import { extensible } from './core/fields.ts';
 import { bundle, checksums, kubernetesKeyUrl, mirrorVar } from './core/mirrors.ts';
 import { statusSettings } from './core/status.ts';
 import { versions } from './core/versions.ts';
@@ -52,17 +47,16 @@ const useContainerdSettings = z
  * hosts.ts and `-e`, and rejects unknown keys.
  */
 export const clusterVars = z.strictObject({
-  cluster: extensible(cluster, (object) => object.prefault({})),
+  cluster: cluster.prefault({}),
   versions,
   upgradePath,
   ignoreRemovedApis,
   mirror: mirrorVar,
   kubernetesKeyUrl,
   checksums,
-  bundle: newerVar('bundle', bundle),
+  bundle,
   proxy,
   trustedCAs,
-  authorities: renamedVar(trustedCAs.unwrap(), 'authorities', 'trustedCAs').optional(),
   network,
   nonClusterHosts: z
     .enum(['configure', 'ignore'])
@@ -72,7 +66,7 @@ export const clusterVars = z.strictObject({
     ),
   preflight: preflightSettings.prefault({}),
   packages: packagesSettings.prefault({}),
-  takeOver: newerVar('takeOver', takeOverShape.takeOver),
+  takeOver: takeOverShape.takeOver,
   timezone,
   chrony,
   kernelModules: extraKernelModules,
@@ -89,21 +83,21 @@ export const clusterVars = z.strictObject({
   cniPlugins: cniPluginsSettings.prefault({}),
   nerdctl: nerdctlSettings.prefault({}),
   buildkit: buildkitSettings.extend({ useContainerdSettings }).prefault({}),
-  helm: newerVar('helm', helmSettings.prefault({})),
+  helm: helmSettings.prefault({}),
   keepalived: keepalivedSettings.extend({ priority: keepalivedPriority }).prefault({}),
   haproxy: haproxySettings.prefault({}),
   images: kubeImagesSettings.prefault({}),
   kubeadm,
   componentFiles,
-  staticPods: newerVar('staticPods', staticPods),
-  security: newerVar('security', security),
-  node: newerVar('node', node),
+  staticPods,
+  security,
+  node,
   kubeconfig: kubeconfigSettings.prefault({}),
   calico: calicoVar,
-  coredns: newerVar('coredns', corednsSettings.optional().describe('name servers and resources of the cluster DNS')),
-  addons: newerVar('addons', addons),
+  coredns: corednsSettings.optional().describe('name servers and resources of the cluster DNS'),
+  addons,
   drain,
-  patch: newerVar('patch', patchSettings.optional().describe('operating system updates with `konverge patch`')),
+  patch: patchSettings.optional().describe('operating system updates with `konverge patch`'),
   certificates,
   verify,
   backup: backupSettings.prefault({}),

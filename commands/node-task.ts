@@ -12,7 +12,7 @@ import { clusterShape } from '../kube/kubeadm/settings.ts';
 import type { Change, Cluster, Context, Play, Playbook, RoleContext, Step } from '../lib/index.ts';
 import { tasks } from '../lib/index.ts';
 import { planned } from '../lib/internal.ts';
-import type { localHaproxyVars } from '../roles/local-haproxy/index.ts';
+import type { localHaproxy } from '../roles/local-haproxy/index.ts';
 
 export type Groups = 'controlPlane' | 'workers' | 'etcd';
 export type ClusterPlaybook = Playbook<Groups, ClusterVars>;
@@ -22,7 +22,7 @@ export interface NodeTask {
   readonly context: RoleContext;
   readonly host: ClusterHost;
   readonly vars: ReturnType<typeof roleVars> & {
-    readonly localHaproxy: (host: ClusterHost) => z.input<typeof localHaproxyVars>;
+    readonly localHaproxy: (host: ClusterHost) => z.input<typeof localHaproxy.schema>;
   };
   readonly settings: ClusterSettings;
 }

@@ -67,5 +67,4 @@ export { type RotateCaOptions, rotateCaPlaybook } from '../commands/rotate-ca/in
 export { getStatus } from '../commands/status/index.ts';
 export { formatMetrics } from '../commands/status/metrics.ts';
 export { formatStatus } from '../commands/status/text.ts';
-export * from '../compat/exports/cluster.ts';
 export type * from './signature-types/cluster.ts';

@@ -2,7 +2,6 @@
 
 import '../lib/core/setup.ts';
 
-export * from '../compat/exports/kubernetes.ts';
 export { type ApiServer, defineKubectl } from '../kube/api/kubectl.ts';
 export { waitForCrds, waitForNodesReady, waitForRollout } from '../kube/api/waits.ts';
 export { type ControlPlaneAccess, findHealthyControlPlane, hostApiServer } from '../kube/control-plane/nodes.ts';

@@ -2,7 +2,6 @@
 
 import '../lib/core/setup.ts';
 
-export * from '../compat/exports/roles.ts';
 export * from '../roles/backup/index.ts';
 export * from '../roles/backup-schedule/index.ts';
 export * from '../roles/buildkit/index.ts';

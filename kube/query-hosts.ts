@@ -2,7 +2,7 @@ import type { Context, HostHandle, HostView, Probe } from '../lib/index.ts';
 import { isHostError } from '../lib/internal.ts';
 
 /** The result of a query on one host. */
-export interface HostQueryResult<T> {
+interface HostQueryResult<T> {
   readonly host: HostView;
   readonly reach: HostHandle | undefined;
   /** Undefined if the host is unreachable, rejects the login or is locked by another run. */

@@ -55,7 +55,7 @@ export {
   type RemoteChart,
 } from './core/pins.ts';
 export { type PollReport, pause, pollUntil, secondsOn } from './core/poll-until.ts';
-export { getInventoryFolder, getPins } from './core/project.ts';
+export { getInventoryFolder, getPins, getProject } from './core/project.ts';
 export { listSelectedHosts, runState } from './core/run.ts';
 export { composedSecret, protectUrlCredentials } from './core/secret.ts';
 export { bundleMetadataName, checkFormatVersion, formatVersions } from './core/stored-format.ts';
@@ -74,8 +74,7 @@ export { freeFormValues, maskedIfFromEnv } from './inventory/free-form.ts';
 export { varsJsonSchema } from './inventory/json-schema.ts';
 export { parseOverrides } from './inventory/overrides.ts';
 export { abbreviateNames } from './inventory/problems.ts';
-export { builtInVars, listRedefinedVars, newerVar } from './inventory/redefined-vars.ts';
-export { keysAt } from './inventory/schema-paths.ts';
+export { keysAt, schemasAt } from './inventory/schema-paths.ts';
 export { unlessUndecrypted } from './inventory/unknown-vars.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';

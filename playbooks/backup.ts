@@ -17,7 +17,4 @@ export const backupPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   },
 );
 
-/** @deprecated Use `backupPlaybook`. */
-export const backups = backupPlaybook;
-
 await main(import.meta, backupPlaybook);

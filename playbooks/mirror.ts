@@ -20,7 +20,4 @@ export const mirrorPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   { optional: ['etcd', 'workers'], description: 'Set up a host that serves an offline bundle to the others.' },
 );
 
-/** @deprecated Use `mirrorPlaybook`. */
-export const mirrors = mirrorPlaybook;
-
 await main(import.meta, mirrorPlaybook);

@@ -28,8 +28,6 @@ const flags = z.strictObject({
     .meta({ examples: [600] }),
   'delete-unmanaged-pods': z.boolean().optional().describe('also delete pods that have no controller'),
   'abandon-local-volumes': z.boolean().optional().describe('also remove nodes that have the only copy of a volume'),
-  /** @deprecated Use `delete-unmanaged-pods`. */
-  'delete-alone': z.boolean().optional().describe('deprecated alias of --delete-unmanaged-pods'),
 });
 
 /** Removes the hosts with `state: 'leaving'` from the cluster and resets them. See docs/operations/add-remove-nodes.md. */
@@ -40,7 +38,7 @@ export const remove = (options: z.output<typeof flags>) =>
       const { all, group, leaving } = cluster;
       const hasFewNodes = group('controlPlane', 'workers').hosts.length < 3;
       const vars = roleVars(group);
-      const deleteUnmanagedPods = options['delete-unmanaged-pods'] === true || options['delete-alone'] === true;
+      const deleteUnmanagedPods = options['delete-unmanaged-pods'] === true;
       const abandonLocalVolumes = options['abandon-local-volumes'] === true;
       const removal = {
         leaving: leavingHosts(leaving),
@@ -88,8 +86,5 @@ Asks for confirmation; --check shows what would be deleted.`,
     return { name: names, what: `this removes ${names} from the cluster and deletes the Kubernetes data there` };
   },
 });
-
-/** @deprecated Use `removeCommand`. */
-export const removing = removeCommand;
 
 await main(import.meta, removeCommand);

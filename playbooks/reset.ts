@@ -41,7 +41,4 @@ Asks for confirmation; --check shows what would be deleted.`,
   },
 });
 
-/** @deprecated Use `resetCommand`. */
-export const resetting = resetCommand;
-
 await main(import.meta, resetCommand);

@@ -97,9 +97,4 @@ Asks for confirmation; --check shows what would change.`,
         },
 });
 
-/** @deprecated Use `restorePlaybook`. */
-export const restored = restorePlaybook;
-/** @deprecated Use `restoreCommand`. */
-export const restoring = restoreCommand;
-
 await main(import.meta, restoreCommand);

@@ -26,7 +26,4 @@ export const statusCommand = {
   },
 } satisfies ReadCommand<typeof flags, ClusterVars>;
 
-/** @deprecated Use `statusCommand`. */
-export const statusLook = statusCommand;
-
 await runReadCommand(import.meta, statusCommand);

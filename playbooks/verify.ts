@@ -25,7 +25,4 @@ export const verifyPlaybook = playbook<typeof inventory, 'etcd' | 'workers'>(
   },
 );
 
-/** @deprecated Use `verifyPlaybook`. */
-export const proof = verifyPlaybook;
-
 await main(import.meta, verifyPlaybook);

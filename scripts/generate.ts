@@ -11,7 +11,7 @@ import { readResults } from './evidence/results.ts';
 import { hostPathsTable } from './host-paths.ts';
 import { byRoleVar, findInitValues, readStarterVars, withInitValues } from './init-vars.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
-import { loadRoleInput, roleNames } from './roles.ts';
+import { loadRoleSchema, roleNames } from './roles.ts';
 import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
 import { formatVarRows, mergeRepeatedRows, type Row, varRows } from './vars-table.ts';
 
@@ -71,7 +71,7 @@ const unsupportedTable = markdownTable([
 
 const sharedVarsPage = 'docs/reference/role-vars.md';
 
-const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(await loadRoleInput(role));
+const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(await loadRoleSchema(role));
 
 let sharedVars: Promise<readonly TopLevelVar[]> | undefined;
 

@@ -6,7 +6,6 @@ interface JsonSchema {
   readonly type?: string | readonly string[] | undefined;
   readonly format?: string | undefined;
   readonly description?: string | undefined;
-  readonly deprecated?: boolean | undefined;
   readonly default?: unknown;
   readonly const?: unknown;
   readonly enum?: readonly unknown[] | undefined;
@@ -32,7 +31,6 @@ const jsonSchema: ZodType<JsonSchema> = z.looseObject({
   type: z.union([z.string(), z.array(z.string())]).optional(),
   format: z.string().optional(),
   description: z.string().optional(),
-  deprecated: z.boolean().optional(),
   default: z.unknown().optional(),
   const: z.unknown().optional(),
   enum: z.array(z.unknown()).optional(),
@@ -90,9 +88,9 @@ function keepTextDefault(context: { zodSchema: unknown; jsonSchema: { default?: 
   if (typeof value === 'string') context.jsonSchema.default ??= value;
 }
 
-/** Returns a row for each property, followed by the rows of its children. Deprecated vars are omitted. */
+/** Returns a row for each property, followed by the rows of its children. */
 function propertyRows(path: string, parent: JsonSchema): readonly Row[] {
-  const fields = Object.entries(parent.properties ?? {}).filter(([, field]) => field.deprecated !== true);
+  const fields = Object.entries(parent.properties ?? {});
   const listed = new Set<string>();
   return fields.flatMap(([key, field], index) => {
     if (listed.has(key)) return [];

@@ -1,14 +1,7 @@
 import type { Problem } from '../../lib/index.ts';
-import {
-  builtInVars,
-  getAtPath,
-  listRedefinedVars,
-  memoize,
-  unlessUndecrypted,
-  withBothFixNames,
-} from '../../lib/internal.ts';
+import { getAtPath, unlessUndecrypted, withBothFixNames } from '../../lib/internal.ts';
 import { type ClusterCheck, type Feature, onEachHost } from '../core/feature.ts';
-import { at, note } from '../core/problems.ts';
+import { at } from '../core/problems.ts';
 import { isClusterHost } from '../core/topology.ts';
 import { addonsFeature } from '../features/addons/index.ts';
 import { backupFeature } from '../features/backup.ts';
@@ -33,6 +26,7 @@ import { upgradeFeature } from '../features/upgrade/index.ts';
 import type { ClusterVars } from '../vars.ts';
 import { checkEffects, resolveEffects } from './effects.ts';
 import { checkListenAddresses } from './listen-addresses.ts';
+import { checkRedefinedVars } from './redefined-vars.ts';
 
 const features: readonly Feature[] = [
   topologyFeature,
@@ -70,18 +64,7 @@ function checkRules(vars: ClusterVars): readonly Problem[] {
   });
 }
 
-const checkRedefinedVars: ClusterCheck = ([first]) =>
-  listRedefinedVars(first?.vars ?? {}).flatMap((name) =>
-    at(
-      [name],
-      note(
-        "has a schema of your own, so konverge's var of that name keeps its default",
-        `rename your var, or derive its schema from clusterVars.shape.${name}`,
-      ),
-    ),
-  );
-
-const checks = [checkRedefinedVars, ...features.flatMap((feature) => feature.checks ?? [])];
+const checks = features.flatMap((feature) => feature.checks ?? []);
 
 const generalChecks: readonly ClusterCheck[] = [
   ...features.flatMap((feature) => feature.generalChecks ?? []),
@@ -92,9 +75,11 @@ const generalChecks: readonly ClusterCheck[] = [
 
 /** Returns every problem that can be found in the vars without connecting to a host. */
 export const checkCluster: ClusterCheck = (all) => {
-  // Hosts that share their vars keep sharing them, because some checks run once for each set of vars.
-  const getVars = memoize(builtInVars<ClusterVars>);
-  const hosts = all.filter(isClusterHost).map((host) => ({ ...host, vars: getVars(host.vars) }));
+  const hosts = all.filter(isClusterHost);
+  // The other checks rely on the types of the built-in vars.
+  const redefined = checkRedefinedVars(hosts);
+  if (redefined.length > 0) return redefined;
+
   const run = (check: ClusterCheck): readonly Problem[] => unlessUndecrypted(() => check(hosts)) ?? [];
   const specific = checks.flatMap(run);
   const refused = new Set(specific.filter(({ severity }) => severity === undefined).map(({ path }) => path.join('.')));

@@ -1,17 +1,7 @@
 // Reads the settings on which several features depend.
 
-import { z } from 'zod';
-import {
-  builtInVars,
-  deprecatedVar,
-  networkOfFamily,
-  nthAddress,
-  omitUndefined,
-  sysctlKey,
-} from '../../lib/internal.ts';
+import { networkOfFamily, nthAddress, omitUndefined, sysctlKey } from '../../lib/internal.ts';
 import { type Flags, parseBoolean, parsePortRange, runsController } from './values.ts';
-
-export { builtInVars };
 
 /** The var that overrides the check of admission. */
 export interface AdmissionVars {
@@ -52,26 +42,14 @@ export function findNodePortRange(flags: Flags = {}): string | undefined {
   return text !== undefined && /[-+]/.test(text) ? (parsePortRange(text)?.join('-') ?? text) : text;
 }
 
-/** The group var `calico.enabled`. It keeps its default because playbooks read it. */
-export const calicoEnabled = deprecatedVar(
-  z.boolean(),
-  'calico.enabled',
-  'delete it if it is true; write network.plugin: none if it is false',
-).default(true);
-
 export interface PluginChoice {
   readonly network: { readonly plugin: string };
-  readonly calico?: { readonly enabled?: boolean };
 }
-
-/** The effective `network.plugin`: `calico.enabled: false` turns Calico off. */
-export const pluginName = ({ network, calico }: PluginChoice): string =>
-  network.plugin === 'calico' && calico?.enabled === false ? 'none' : network.plugin;
 
 type Networked = { readonly vars: PluginChoice };
 
 /** Whether konverge installs a network plugin. */
-export const hasNetworkPlugin = ({ vars }: Networked): boolean => pluginName(vars) !== 'none';
+export const hasNetworkPlugin = ({ vars }: Networked): boolean => vars.network.plugin !== 'none';
 
 interface KernelSetting {
   /** The name as it is spelled in the vars. */
@@ -96,7 +74,7 @@ export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: strin
 
 /** The var `takeOver`, for the roles that replace programs and configuration. */
 export const takeOverVars = (vars: { readonly takeOver?: boolean | undefined }): { takeOver?: boolean } =>
-  builtInVars(vars).takeOver === true ? { takeOver: true } : {};
+  vars.takeOver === true ? { takeOver: true } : {};
 
 /** What was removed from the vars before konverge recorded it is undone only with `kubeadm.repairDrift`. */
 export const undoDroppedVars = (vars: {

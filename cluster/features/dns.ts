@@ -3,7 +3,7 @@ import { familyOf, networkContains, networkOfFamily } from '../../lib/internal.t
 import { nameServerAddress } from '../../roles/coredns/internal.ts';
 import { clusterWide, controlPlanes, type Feature, onEachHost } from '../core/feature.ts';
 import { at, error, note } from '../core/problems.ts';
-import { buildAdmissionVars, builtInVars, getDnsAddress, pluginName } from '../core/settings.ts';
+import { buildAdmissionVars, getDnsAddress } from '../core/settings.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { parseAddress } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
@@ -18,7 +18,7 @@ function checkServers(servers: readonly string[], vars: ClusterVars): readonly P
   const isUnreachable = (server: string): boolean =>
     networkOfFamily(cluster.podSubnet, familyOf(addressOf(server))) === undefined;
   // CoreDNS falls back to the other servers of a list.
-  const report = servers.every(isUnreachable) && pluginsWithFixedFamilies.includes(pluginName(vars)) ? error : note;
+  const report = servers.every(isUnreachable) && pluginsWithFixedFamilies.includes(vars.network.plugin) ? error : note;
   return servers.flatMap((server) => {
     const address = addressOf(server);
     const isLocal = ['127.0.0.0/8', '0.0.0.0/32', '::/127'].some((network) => networkContains(network, address));
@@ -51,7 +51,7 @@ function checkCoredns(vars: ClusterVars): readonly Problem[] {
 
 export const dnsRoleVars = {
   coredns: ({ vars }: ClusterHost) => ({
-    ...builtInVars(vars).coredns,
+    ...vars.coredns,
     ...buildAdmissionVars(vars),
     apiPort: vars.cluster.apiPort,
   }),

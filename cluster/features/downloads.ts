@@ -17,7 +17,6 @@ import { missingSourceFix, resolveMirror } from '../core/mirrors.ts';
 import { lockFix } from '../core/pins.ts';
 import { at, error, note } from '../core/problems.ts';
 import { each } from '../core/rules.ts';
-import { pluginName } from '../core/settings.ts';
 import {
   type Artifact,
   calicoManifestName,
@@ -35,14 +34,14 @@ function checkChecksums(vars: ClusterVars): readonly Problem[] {
   const manifest = `${calicoManifestName(vars)}-${vars.versions.calico}`;
   return [
     ...listArtifacts(vars).flatMap((name) => checkChecksum(name, checksumKey(name, vars), vars)),
-    ...(pluginName(vars) === 'calico' ? checkChecksum('calico', manifest, vars) : []),
+    ...(vars.network.plugin === 'calico' ? checkChecksum('calico', manifest, vars) : []),
   ];
 }
 
 /** Checks that a custom mirror covers Calico if that is the network plugin. */
 function checkCalicoMirror(vars: ClusterVars): readonly Problem[] {
   const { mirror } = vars;
-  if (typeof mirror === 'string' || mirror.extends !== undefined || pluginName(vars) !== 'calico') return [];
+  if (typeof mirror === 'string' || mirror.extends !== undefined || vars.network.plugin !== 'calico') return [];
   return (['calicoImages', 'calicoManifests'] as const).flatMap((key) => {
     const fix = missingSourceFix(key);
     return at(['mirror', key], mirror[key] === '' && error('is missing, but the network plugin is Calico', fix));
@@ -79,13 +78,13 @@ function checkChecksumShape(sum: string | object, kind: 'release' | 'manifest'):
 }
 
 /** Checks that the versions of the enabled components are compatible. Versions can differ between hosts. */
-function checkVersions({ versions, cluster, network, calico, buildkit }: ClusterVars): readonly Problem[] {
+function checkVersions({ versions, cluster, network, buildkit }: ClusterVars): readonly Problem[] {
   return [
     ...checkKubernetesVersion(versions),
     ...checkContainerdVersion(versions),
     ...checkCrictlVersion(versions),
     ...(cluster.etcd === 'external' ? checkEtcdVersion(versions) : []),
-    ...(pluginName({ network, calico }) === 'calico' ? checkCalicoVersion(versions) : []),
+    ...(network.plugin === 'calico' ? checkCalicoVersion(versions) : []),
     ...(buildkit.enabled ? checkBuildkitVersion(versions) : []),
   ].map(({ component, ...problem }) => ({ path: ['versions', component], ...problem }));
 }
@@ -129,12 +128,8 @@ function describeImageSources(vars: ClusterVars): string {
   return `${imageRepository} ${calicoImages} ${imageLayout}`.trim();
 }
 
-const bundleVerify = () => ({ folder: bundleFolder });
-
 export const bundleRoleVars = {
-  bundleVerify,
-  /** @deprecated Use `bundleVerify`. */
-  bundleWhole: bundleVerify,
+  bundleVerify: () => ({ folder: bundleFolder }),
   mirror: (host: ClusterHost) => ({ folder: bundleFolder, port: bundlePort(host) }),
 };
 

@@ -17,7 +17,7 @@ import { verifyPreflight } from '../../roles/verify/internal.ts';
 import { anywhere, type Feature, onEachHost, otherHosts, perControlPlane } from '../core/feature.ts';
 import { getKubeletSettings, type KubeletSettings } from '../core/kubelet-settings.ts';
 import { at, note } from '../core/problems.ts';
-import { builtInVars, pluginName, usesKubeProxy } from '../core/settings.ts';
+import { usesKubeProxy } from '../core/settings.ts';
 import { artifactSources, checksumKey, listArtifacts } from '../core/sources.ts';
 import {
   type ClusterHost,
@@ -100,7 +100,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
   const kubelet = getKubeletSettings(effectiveKubeadm(vars));
   const resolvConf = asText(kubelet.get('resolvConf'));
   const cluster = controlPlane.vars;
-  const hasCalico = pluginName(cluster) === 'calico';
+  const hasCalico = cluster.network.plugin === 'calico';
   const needs = getPluginNeeds(cluster);
   return {
     containerd: vars.versions.containerd,
@@ -111,7 +111,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     modules: [...getRequirements(host, controlPlane).modules],
     tunnelModule: hasCalico ? cluster.calico.encapsulation : needs.tunnelModule,
     ...omitUndefined({ pluginKernel: needs.kernel, cniConfig: needs.cniConfig }),
-    ...((builtInVars(cluster).coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
+    ...((cluster.coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
     minimumMtu: hasCalico ? getRequiredMtu({ ...cluster.calico, podSubnet: vars.cluster.podSubnet }) : undefined,
     kubeProxyMode: usesKubeProxy(cluster) ? asText(cluster.kubeadm.kubeProxy['mode']) : 'none',
     // A new host does not have a file of `componentFiles` yet.

@@ -16,7 +16,7 @@ import {
 } from '../../kube/releases/index.ts';
 import { type Context, type Diagnostic, defineRole, type HostView, type Step } from '../../lib/index.ts';
 import { getAtPath, isAtLeast, minorVersion, problemIf } from '../../lib/internal.ts';
-import { kubeProxyMode, pluginName } from '../core/settings.ts';
+import { kubeProxyMode } from '../core/settings.ts';
 import { calicoManifestName, checksumKey, listArtifacts } from '../core/sources.ts';
 import { createFinding, type Finding } from '../core/status.ts';
 import { type ClusterHost, isNode } from '../core/topology.ts';
@@ -63,7 +63,7 @@ function listComponents(vars: ClusterVars): readonly Component[] {
   const helm = { key: 'helm', name: 'helm', fallback: defaultHelmVersion(versions.kubernetes) };
   return [
     ...programs,
-    ...(pluginName(vars) === 'calico' ? [calico] : []),
+    ...(vars.network.plugin === 'calico' ? [calico] : []),
     ...(versions.helm === undefined ? [] : [{ ...helm, version: versions.helm }]),
   ];
 }

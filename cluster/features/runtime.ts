@@ -29,12 +29,12 @@ import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { bundledRegistries } from '../core/mirrors.ts';
 import { at, note } from '../core/problems.ts';
 import { asNote, each, imageTag, matching, oneOf, type Rule } from '../core/rules.ts';
-import { builtInVars, takeOverVars, undoDroppedVars } from '../core/settings.ts';
+import { takeOverVars, undoDroppedVars } from '../core/settings.ts';
 import { artifactSources, buildHelmVars, pauseImage } from '../core/sources.ts';
 import type { ClusterHost } from '../core/topology.ts';
 import { toList, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
-import { getTrustedCAs, hashCertificates } from './host/index.ts';
+import { hashCertificates } from './host/index.ts';
 import { buildProxyVars } from './proxy.ts';
 
 /** Builds the vars of the role containerd, except for its download. */
@@ -42,7 +42,7 @@ export const buildContainerdSettings = (vars: ClusterVars) => ({
   ...vars.containerd,
   registries: { ...bundledRegistries(vars), ...vars.containerd.registries },
   proxy: buildProxyVars(vars),
-  trustedCAsChecksum: hashCertificates(getTrustedCAs(vars)),
+  trustedCAsChecksum: hashCertificates(vars.trustedCAs),
   version: vars.versions.containerd,
   sandboxImage: pauseImage(vars),
 });
@@ -97,8 +97,7 @@ export const runtimeRoleVars = {
 };
 
 /** Whether the vars ask for the program `helm` on the control-plane nodes. */
-export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> }): boolean =>
-  builtInVars(vars).helm.enabled;
+export const usesHelm = ({ vars }: { readonly vars: Pick<ClusterVars, 'helm'> }): boolean => vars.helm.enabled;
 
 /** Checks containerd's data root, plugin tables and mirror paths, and where the passwords of registries and mirrors are sent. */
 function checkContainerd(vars: ClusterVars): readonly Problem[] {

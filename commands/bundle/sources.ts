@@ -7,9 +7,7 @@ import {
   resolveMirror,
 } from '../../cluster/core/mirrors.ts';
 import { mirroredSources } from '../../cluster/core/pins.ts';
-import { builtInVars } from '../../cluster/core/settings.ts';
 import { defaultBundlePort } from '../../cluster/core/topology.ts';
-import { getTrustedCAs } from '../../cluster/features/host/index.ts';
 import { buildProxyVars } from '../../cluster/features/proxy.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { keyMinors } from '../../kube/downloads/sources.ts';
@@ -52,7 +50,7 @@ export function bundleSources(
     { ...upstream, packageMirror: { rocky: rockyLinux, ...localArchives } },
     ...Object.values(others),
   ];
-  const allVars = [...new Set(hosts.map(({ vars }) => vars))].map(builtInVars);
+  const allVars = [...new Set(hosts.map(({ vars }) => vars))];
   const keyUrls = unique(hosts.flatMap(({ vars }) => vars.kubernetesKeyUrl ?? []));
   const onMirrors = (path: string): readonly string[] => {
     const [folder = ''] = path.split('/', 1);
@@ -115,7 +113,7 @@ function getMirroredImage(ref: string, mirror: Mirror): string {
  */
 export function lockNetwork(hosts: readonly Pick<HostView<ClusterVars>, 'vars'>[]): NetworkSettings {
   const proxied = hosts.find(({ vars }) => vars.proxy !== undefined && getBundleUrl(vars) === undefined);
-  const certificates = new Set(hosts.flatMap(({ vars }) => getTrustedCAs(vars) ?? []));
+  const certificates = new Set(hosts.flatMap(({ vars }) => vars.trustedCAs ?? []));
   return {
     proxy: proxied && buildProxyVars(proxied.vars),
     trustedCAs: certificates.size === 0 ? undefined : [...certificates].join('\n'),

@@ -4,13 +4,13 @@ import { isControlPlane, usesExternalEtcd } from '../../cluster/core/topology.ts
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { describeNode } from '../../cluster/features/nodes/index.ts';
 import { waitForNodesReady } from '../../kube/api/waits.ts';
+import { scheduledBackupDir } from '../../kube/backup/timer.ts';
 import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import { getHostRole, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import type { HostRole } from '../../kube/kubeadm/state.ts';
 import { changeMarker } from '../../kube/paths.ts';
 import { absent } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
-import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
 import { etcdClient } from '../../roles/etcd-client/index.ts';
 import { kubePackages } from '../../roles/kube-packages/index.ts';
 import { kubeadmJoin } from '../../roles/kubeadm-join/index.ts';

@@ -3,7 +3,6 @@ import { isIP } from 'node:net';
 import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import { attempt } from '../../cluster/core/problems.ts';
-import { builtInVars } from '../../cluster/core/settings.ts';
 import { listIssuers } from '../../cluster/features/security/oidc.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
@@ -104,7 +103,7 @@ export const administrator: Identity = {
 
 /** Anyone who logs in at an issuer of `security.oidc`. The file contains no credentials. @throws BadInput */
 export function oidcUser(vars: ClusterVars, url: string | undefined): Identity {
-  const issuers = listIssuers(builtInVars(vars).security?.oidc);
+  const issuers = listIssuers(vars.security?.oidc);
   if (issuers.length === 0) throw badInput('--oidc: the vars name no issuer', { fix: 'set security.oidc' });
   const [selected, ...others] = issuers.filter(({ issuer }) => issuer === (url ?? issuer));
   if (selected === undefined || others.length > 0) {

@@ -1,7 +1,6 @@
 // Asks a project's sources for newer patch releases of the versions that its hosts get.
 
 import pLimit from 'p-limit';
-import { pluginName } from '../../cluster/core/settings.ts';
 import { helmVersion, listArtifacts } from '../../cluster/core/sources.ts';
 import { type ClusterHost, isControlPlane, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
 import { maxDownloads } from '../../kube/curl.ts';
@@ -25,7 +24,7 @@ function listKeys(host: ClusterHost, usesHelm: boolean): readonly Key[] {
   const keys: Key[] = isNode(host) ? ['kubernetes'] : [];
   keys.push(...listArtifacts(host.vars).filter((key) => (key === 'etcd' ? isEtcdMember(host) : isNode(host))));
   if (!isControlPlane(host)) return keys;
-  if (pluginName(host.vars) === 'calico') keys.push('calico');
+  if (host.vars.network.plugin === 'calico') keys.push('calico');
   if (usesHelm || host.vars.versions.helm !== undefined) keys.push('helm');
   return keys;
 }

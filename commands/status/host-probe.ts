@@ -1,18 +1,16 @@
 import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
 import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
-import { backupTimerFile } from '../../kube/backup/timer.ts';
+import { backupTimerFile, scheduledBackupDir } from '../../kube/backup/timer.ts';
 import { readMetricsUrl } from '../../kube/etcd/database.ts';
 import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
-import { adminConf, adoptMarker, kubeletConf, rotationMarker } from '../../kube/paths.ts';
+import { adminConf, adoptMarker, kubeletConf, rotationMarker, runcPath } from '../../kube/paths.ts';
 import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { parseRuntimeVersions, printRuntimeVersions, type RuntimeVersions } from '../../kube/upgrade/node-versions.ts';
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { named, probeTimeout, timeoutExitCode } from '../../lib/internal.ts';
 import type { PublicKey } from '../../lib/resources/packages/openpgp.ts';
 import { parseBackupTime } from '../../roles/backup/internal.ts';
-import { scheduledBackupDir } from '../../roles/backup-schedule/index.ts';
-import { runcPath } from '../../roles/runc/index.ts';
 import { parseRepositoryKey, printRepositoryKey } from './repository-key.ts';
 
 /** The state of one host, read without depending on any other host. */

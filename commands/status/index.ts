@@ -1,4 +1,3 @@
-import { builtInVars } from '../../cluster/core/settings.ts';
 import type { Finding, Status } from '../../cluster/core/status.ts';
 import { isControlPlane } from '../../cluster/core/topology.ts';
 import { toAddonsSection } from '../../cluster/features/addons/status.ts';
@@ -35,7 +34,7 @@ export async function getStatus(
 /** Evaluates a snapshot and builds the status document. */
 export function buildStatus(snapshot: ClusterSnapshot): Status {
   const { hosts, at, backup, drift } = snapshot;
-  const addons = hosts.some(({ vars }) => builtInVars(vars).addons !== undefined) && getResult(snapshot.addons);
+  const addons = hosts.some(({ vars }) => vars.addons !== undefined) && getResult(snapshot.addons);
   const encryption = getResult(snapshot.encryption);
   const findings = [...collectFindings(snapshot)];
   const state = getResult(snapshot.cluster);

@@ -98,17 +98,5 @@ export {
   /** @deprecated Internal. */ writeEncrypted as writeSealed,
 } from '../../lib/secrets/encrypted-file.ts';
 export {
-  /** @deprecated Internal. */ addressAt,
-  /** @deprecated Internal. */ type Cidr,
-  /** @deprecated Internal. */ cidrContains as contains,
-  /** @deprecated Internal. */ cidrsOverlap as overlap,
-  /** @deprecated Internal. */ formatAddress,
-  /** @deprecated Internal. */ formatNetwork as networkOf,
-  /** @deprecated Internal. */ isReservedAddress as isReservedIn,
-  /** @deprecated Internal. */ parseAddress,
-  /** @deprecated Internal. */ parseCidr,
-} from '../cidr.ts';
-export { clusterOf } from '../cluster-of.ts';
-export {
   /** @deprecated Internal. */ mountPoint,
 } from '../mount-point.ts';

@@ -1,6 +1,5 @@
 // The types that this entry point's signatures use. A package that emits declarations must be able to name each of them.
 
-export type { Extensible } from '../../cluster/core/fields.ts';
 export type { ChartVars, Checked } from '../../cluster/core/pins.ts';
 export type { KubeProxyVars, PluginChoice } from '../../cluster/core/settings.ts';
 export type { ClusterHost } from '../../cluster/core/topology.ts';

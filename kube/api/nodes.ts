@@ -39,8 +39,8 @@ export const nodeFields = [
 /** kubectl output format that prints a Node as one `|`-separated line. The full JSON is about 15 KiB. */
 export const nodeTemplate = `jsonpath=${nodeFields.join('|')}`;
 /** The same fields for each Node of a List that may also contain other kinds. */
-export const nodeRows = jsonpathRows('Node', nodeFields.join('|'));
-export const nodesTemplate = `jsonpath=${nodeRows}`;
+const nodeRows = jsonpathRows('Node', nodeFields.join('|'));
+const nodesTemplate = `jsonpath=${nodeRows}`;
 
 /** Returns the `kindRows` of Nodes: the name, the status of the condition Ready, and `fields`. */
 export const nodeReadyRows = (...fields: readonly string[]): string =>

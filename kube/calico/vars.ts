@@ -2,7 +2,6 @@ import { z } from 'zod';
 import { fields } from '../../lib/index.ts';
 import { ignoreAdmissionErrors } from '../api/admission.ts';
 import { clusterShape } from '../kubeadm/settings.ts';
-import { legacyCalicoVars } from './deprecated-vars.ts';
 
 export const defaultTyphaReplicas = 3;
 
@@ -50,7 +49,6 @@ export const calicoVars = calicoSettings.extend({
   ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
-  ...legacyCalicoVars,
 });
 
 export type CalicoVars = z.output<typeof calicoVars>;

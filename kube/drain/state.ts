@@ -6,9 +6,8 @@ import type { ApiServer } from '../api/kubectl.ts';
 import { cordonAnnotation, nodePath } from '../api/nodes.ts';
 import { compressedIfLarge } from '../api/pod-pages.ts';
 import { readsProbe } from '../api/request.ts';
-import { budgetsPath, findBlockingBudgets, parseBudgets } from './budgets.ts';
 import type { Cordon } from './cordon.ts';
-import { isDrainable, isUnmanaged, type PodSummary, parsePods, qualifiedName } from './pods.ts';
+import { isDrainable, type PodSummary, parsePods } from './pods.ts';
 
 export interface NodeState extends Cordon {
   readonly name: string;
@@ -61,18 +60,3 @@ export const drainStateProbe = (node: string, api: ApiServer): Probe<DrainState>
       return { ...parseNode(object), pods: pods.filter(isDrainable), staying: pods.filter((pod) => !isDrainable(pod)) };
     }),
   );
-
-interface DrainPreview {
-  /** Pods without a controller, such as `default/debug`. */
-  readonly alone: readonly string[];
-  /** PodDisruptionBudgets that currently allow no disruption. */
-  readonly closed: readonly string[];
-}
-
-/** Reports what would block a drain of the Node. Runs on a control-plane node. */
-export const drainPreviewProbe = (node: string, via: ApiServer): Probe<DrainPreview> =>
-  readsProbe('drain-preview', via, [podsPath(node), budgetsPath], ([podList, budgetList]) => {
-    const [pods, budgets] = [parsePods(podList).filter(isDrainable), parseBudgets(budgetList)];
-    const blocking = new Set(pods.flatMap((pod) => findBlockingBudgets(pod, budgets)).map(qualifiedName));
-    return { alone: pods.filter(isUnmanaged).map(qualifiedName), closed: [...blocking] };
-  });

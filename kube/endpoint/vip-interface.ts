@@ -6,7 +6,7 @@ type VipInterface =
   | { readonly device: string; readonly prefix: string; readonly vrrpDevice?: string }
   | { readonly message: string; readonly fix: string };
 
-export interface VipOptions {
+interface VipOptions {
   readonly address: string;
   readonly vip: string;
   /** Defaults to the interface that has the host's address. */

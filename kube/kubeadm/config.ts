@@ -100,7 +100,7 @@ export const listNodeAddresses = (
 function nodeRegistration({ settings, machine }: HostInput): KubeadmDocument {
   return {
     name: machine.name,
-    criSocket: settings.criSocket ?? criSocket,
+    criSocket,
     // Without node-ip, the kubelet uses the default route's interface, which may hold the VIP.
     kubeletExtraArgs: formatFlags(settings, {
       'node-ip': listNodeAddresses(machine, settings).join(','),

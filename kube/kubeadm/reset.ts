@@ -129,7 +129,7 @@ ${beforeInit ? saveCas : sh`remove_tree ${savedPki}`}
 : >${resetMarker}
 [ ! -d ${manifestsDir} ] || find ${manifestsDir} -mindepth 1 -maxdepth 1 ${excludeKubeadmManifests} -exec mv -f {} ${savedManifests}/ ';'
 log=$(mktemp /run/konverge-reset.XXXXXX)
-kubeadm reset --force --cri-socket ${settings.criSocket ?? criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
+kubeadm reset --force --cri-socket ${criSocket} --skip-phases remove-etcd-member >"$log" 2>&1 </dev/null || {
   tail -n 40 "$log" >&2
   rm -f "$log"
   exit 1

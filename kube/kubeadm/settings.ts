@@ -3,7 +3,6 @@ import { fields } from '../../lib/index.ts';
 import { defaultEtcdDataDir } from '../paths.ts';
 import { clusterSubnet } from '../subnet.ts';
 import { componentFileName, fileComponent, fileContent } from './component-files.ts';
-import { legacyEtcdVars, legacyKubeadmVars, withEtcdImage } from './deprecated-vars.ts';
 import { repairDrift } from './drift.ts';
 import { corednsOnePerNode, corednsResources, staticPodSettings } from './pod-settings.ts';
 import { controlPlaneFlags } from './repeated-flags.ts';
@@ -123,9 +122,7 @@ export const clusterShape = {
       extraArgs: flags(),
       image,
       external: externalEtcdSchema.optional().describe('external etcd; if set, the other etcd fields are ignored'),
-      ...legacyEtcdVars,
     })
-    .overwrite(withEtcdImage)
     .prefault({})
     .describe('settings of stacked or external etcd'),
   files: z
@@ -162,7 +159,6 @@ export const clusterShape = {
     .describe('inventory group of the control-plane nodes'),
   timeout,
   repairDrift,
-  ...legacyKubeadmVars,
 };
 
 const clusterSchema = z.strictObject(clusterShape);

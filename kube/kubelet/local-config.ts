@@ -10,11 +10,11 @@ import { keptCopy } from '../kubeadm/config-copy.ts';
 import { listDifferences, listFieldEntries, type Plan, parseConfig } from '../kubeadm/config-plan.ts';
 import { noteDrift } from '../kubeadm/drift.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
+import { earlierCopies, finishEarlierRollback } from '../migrations/kubelet-rollback.ts';
 import { oneShot } from '../one-shot.ts';
 import { initMarker, joinMarker, kubeletConf, kubeletService, kubeletConfig as path, resetMarker } from '../paths.ts';
 import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
 import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
-import { earlierCopies, finishLegacyRollback } from './earlier-rollback.ts';
 import { componentFiles, flagsFile, parseFlagsFile, unusedFilesAbsent } from './files.ts';
 import { planKubeletConfig, planKubeletFlags } from './plan.ts';
 import { systemdResolvConf } from './resolver.ts';
@@ -64,7 +64,7 @@ async function readLocalConfig({ ensure, read }: Context): Promise<LocalConfig |
   const current = await read(localConfigProbe);
   if (current?.present.includes(earlierCopies) !== true) return current;
 
-  await ensure(finishLegacyRollback);
+  await ensure(finishEarlierRollback);
   return read(localConfigProbe);
 }
 

@@ -8,7 +8,7 @@ import { controlPlaneComponents } from '../control-plane/static-pod.ts';
 import { upgradeMarker } from '../paths.ts';
 
 /** The static pod of a control-plane component. */
-export interface ControlPlanePod {
+interface ControlPlanePod {
   /** For example `kube-apiserver`. */
   readonly name: string;
   readonly host: string;

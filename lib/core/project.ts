@@ -4,7 +4,7 @@ import { currentRun, type Project } from './run.ts';
 
 export type { Project };
 
-const noProject: Project = { folder: '.', pins: noPins, redefinedVars: new Map() };
+const noProject: Project = { folder: '.', pins: noPins, varsSchema: undefined };
 
 /**
  * A run has one project. Outside of a run, a program can load several inventories, and pass the vars of any of them to

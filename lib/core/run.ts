@@ -9,8 +9,8 @@ export interface Project {
   /** The directory of the inventory file. */
   readonly folder: string;
   readonly pins: Pins;
-  /** konverge's default of each var that the project declares with a schema of its own. */
-  readonly redefinedVars: ReadonlyMap<string, unknown>;
+  /** The schema of the vars that all hosts have. */
+  readonly varsSchema: unknown;
 }
 
 /** The field `konverge` of a project's package.json. See docs/reference/faults.md. */

@@ -17,7 +17,6 @@ import { findForeignVars, type LoadContext, type LoadedHost, loadHost, type Vars
 import { findLocations, type InventoryLocations, pathFormatter } from './locations.ts';
 import { createPins, lockPathOf, readLockFile } from './lock-file.ts';
 import { formatProblems, inventoryError, type LocatedNote, type LocatedProblem, reportFaults } from './problems.ts';
-import { findRedefinedVars } from './redefined-vars.ts';
 import { type Lookup, type Resolution, resolveNames, systemLookup, withPlaceholders } from './resolve-names.ts';
 import { keysAt } from './schema-paths.ts';
 import { listVars, type ShownVar } from './show-vars.ts';
@@ -111,7 +110,7 @@ async function load<G extends string, V>(
   const ownOverrides = overrides && selectOwnOverrides(definition, overrides);
   const context = { ...files, groupsByHost: invertGroups(groups), locations, overrides, ownOverrides };
   const { loaded, problems: hostProblems } = loadHosts(definition, context);
-  const project = { folder: dirname(file), pins, redefinedVars: findRedefinedVars(definition.vars.schema) };
+  const project = { folder: dirname(file), pins, varsSchema: definition.vars.schema };
   for (const { host } of loaded) attachProject(omitUnknownVars(host.vars), project);
 
   const hostCount = Object.keys(definition.hosts).length;

@@ -27,6 +27,13 @@ const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
     const isDefault = standaloneSeconds === 20 || standaloneSeconds === getAtPath(verify, ['seconds']);
     return isDefault ? { ...vars, verify } : undefined;
   },
+  // These vars no longer exist, but their defaults are in the fingerprint.
+  (vars) => {
+    const { calico, drain } = vars;
+    return isPlainMap(calico) && isPlainMap(drain)
+      ? { ...vars, calico: { ...calico, enabled: true }, drain: { ...drain, evenAlone: false } }
+      : undefined;
+  },
   undoVersion('containerd', '2.3.7', '2.3.4'),
   undoVersion('buildkit', '0.34.1', '0.31.2'),
 ];

@@ -1,17 +1,15 @@
 import { z } from 'zod';
 import { archiveName, archiveScript } from '../../kube/backup/archive-script.ts';
 import { backupProgram, backupTimer, backupTimerAbsent, scheduledBackupDir } from '../../kube/backup/timer.ts';
+import { backupSettings, backupVars } from '../../kube/backup/vars.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
-import { backupSettings, backupVars } from '../backup/index.ts';
 
-export const backupScheduleVars = z.strictObject({
+const backupScheduleVars = z.strictObject({
   ...backupVars.pick({ cluster: true, versions: true }).shape,
   schedule: backupSettings.shape.schedule,
   ...backupVars.pick({ keep: true, controlPlaneGroup: true, apiPort: true, externalEtcd: true }).shape,
 });
-
-export { scheduledBackupDir };
 
 /**
  * Installs a systemd timer that backs up the cluster on this control-plane node and keeps the newest backups. Removes
@@ -46,6 +44,3 @@ ${createArchive}
 cd ${scheduledBackupDir} && mv .new/${archiveName} ${`${cluster}-`}"$(date -u +%Y-%m-%dT%H%M%SZ)".tgz && remove_tree .new || exit 1
 ls | grep ${`^${cluster}-[0-9TZ-]*[.]tgz$`} | sort -r | tail -n +${keep + 1} | while read -r old; do rm -f "$old"; done
 `;
-
-/** @deprecated Use `scheduledBackupDir`. */
-export { scheduledBackupDir as backupsOnHost };

@@ -109,17 +109,6 @@ function reportBackup(context: Context, vars: BackupVars, out: BackupResult): vo
   for (const name of out.pruned) context.note(`deleted old backup ${name} (backup.keep is ${vars.keep})`);
 }
 
-export {
-  /** @deprecated Internal. */ archiveName,
-  /** @deprecated Internal. */ archiveScript,
-  /** @deprecated Internal. */ verifySnapshotChecksum as sumHolds,
-} from '../../kube/backup/archive-script.ts';
-export { backupSettings, backupVars } from '../../kube/backup/vars.ts';
-export {
-  /** @deprecated Internal. */ isBackupOf,
-  /** @deprecated Internal. */ parseBackupTime as backupTime,
-} from './files.ts';
-
 interface BackupResult {
   readonly file: string;
   readonly bytes: number;

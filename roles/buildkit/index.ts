@@ -1,18 +1,17 @@
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { prepareRelease } from '../../kube/downloads/release.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, defineRole, file, service, sh, unit, waitFor, withRollback } from '../../lib/index.ts';
-import { buildkitVars, choosePullSettings } from './compat.ts';
 import { proxyRecordUpdates, removeLeftoversIfAsked } from './leftovers.ts';
 import { address, configPath, proxyFile, unitName } from './paths.ts';
+import { choosePullSettings } from './pulls.ts';
 import { translateRegistries } from './registries.ts';
-import { findProblems, schema } from './schema.ts';
+import { buildkitVars, findProblems } from './vars.ts';
 
-const role = defineRole({
+/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
+export const buildkit = defineRole({
   name: 'buildkit',
   dir: import.meta.dirname,
-  // vars.ts declares the vars, and schema.ts adds the release and the mirrors of an offline bundle.
-  vars: schema,
+  vars: buildkitVars,
   refuse: findProblems,
   async run(context, vars) {
     const { ensure, note, template } = context;
@@ -54,9 +53,3 @@ const role = defineRole({
     );
   },
 });
-
-/** Installs and starts buildkitd, which by default builds into the kubelet's image store. */
-export const buildkit = withDefaults(buildkitVars, role);
-
-export { buildkitVars } from './compat.ts';
-export { buildkitSettings } from './vars.ts';

@@ -6,7 +6,7 @@ import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
 import { rollbackDir, sections, undoRecord, withQuery } from '../../lib/internal.ts';
 import { proxyFile, unitName, unitPath } from './paths.ts';
-import type { GivenVars } from './vars.ts';
+import type { BuildkitVars } from './vars.ts';
 
 const record = undoRecord('buildkit');
 const entries = [{ type: 'file', name: proxyFile }];
@@ -75,7 +75,7 @@ const unitWithoutProxyFile = (): AnyResource =>
   });
 
 /** Without `undoDropped`, a disabled role does not look at the host. */
-export async function removeLeftoversIfAsked(context: Context, { proxy, undoDropped }: GivenVars): Promise<void> {
+export async function removeLeftoversIfAsked(context: Context, { proxy, undoDropped }: BuildkitVars): Promise<void> {
   if (undoDropped !== undefined) await removeLeftovers(context, proxy, undoDropped);
 }
 
@@ -83,7 +83,7 @@ export async function removeLeftoversIfAsked(context: Context, { proxy, undoDrop
 type RecordUpdates = Readonly<Record<'before' | 'after', readonly AnyResource[]>>;
 
 /** Only `undoDropped` records the proxy's file. Its entry is dropped last, because a rollback may restore the file. */
-export function proxyRecordUpdates({ undoDropped }: GivenVars, usesProxyFile: boolean): RecordUpdates {
+export function proxyRecordUpdates({ undoDropped }: BuildkitVars, usesProxyFile: boolean): RecordUpdates {
   if (undoDropped === undefined) return { before: [], after: [] };
   return usesProxyFile ? { before: [proxyFileRecorded()], after: [] } : { before: [], after: [proxyFileForgotten()] };
 }

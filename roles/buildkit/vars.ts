@@ -1,38 +1,58 @@
 import { z } from 'zod';
 import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
-import { releaseShape } from '../../kube/downloads/defaults.ts';
+import { fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
+import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
+import { resolveRelease } from '../../kube/downloads/release.ts';
 import { undoDroppedShape } from '../../kube/host/leftovers.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
-import { artifact, fields } from '../../lib/index.ts';
+import { artifact, type Diagnostic, fields } from '../../lib/index.ts';
+import { isAtLeast, problemIf } from '../../lib/internal.ts';
 
-/** The role's vars. Add a var here. */
-export const input = z.strictObject({
-  /** Default: true, unless `version` is set. `false` skips the role, and uninstalls nothing. */
-  enabled: z
-    .boolean()
-    .optional()
-    .describe('install BuildKit; false does not uninstall it; default: true unless `version` is set'),
+const enabledVar = (byDefault: boolean): z.ZodDefault<z.ZodBoolean> =>
+  z.boolean().default(byDefault).describe('install BuildKit; false does not uninstall it');
+
+/** The section `buildkit` of a cluster's vars. Add a var here if a cluster may set it. */
+export const buildkitSettings = z.strictObject({
+  enabled: enabledVar(false),
   /** The containerd namespace of built images. Default: `k8s.io`, the kubelet's. */
   namespace: fields.containerdNamespace.describe('containerd namespace for built images; the kubelet uses k8s.io'),
-  /** The same value as for the role containerd. */
-  proxy: proxySchema.optional().describe('HTTP proxy for base images, and the hosts that bypass it'),
-  /** The same value as for the role containerd. Logins come from the client, as with `nerdctl login`. */
-  registries: registriesSchema.optional().describe("containerd's mirrors by registry name; logins are not used"),
-  /** Does not add `proxy` and `registries` to a BuildKit that is installed without them. */
-  keepDirectPulls: z
-    .boolean()
-    .optional()
-    .describe('do not add proxy and registries to a BuildKit that is installed without them'),
-  ...releaseShape('0.12.5', artifact),
-  ...takeOverShape,
-  ...undoDroppedShape,
 });
 
-export type GivenVars = z.output<typeof input>;
+export const buildkitVars = buildkitSettings
+  .extend({
+    /** Default: true. `false` skips the role, and uninstalls nothing. */
+    enabled: enabledVar(true),
+    /** The same value as for the role containerd. */
+    proxy: proxySchema.optional().describe('HTTP proxy for base images, and the hosts that bypass it'),
+    /** The same value as for the role containerd. Logins come from the client, as with `nerdctl login`. */
+    registries: registriesSchema.optional().describe("containerd's mirrors by registry name; logins are not used"),
+    /** Does not add `proxy` and `registries` to a BuildKit that is installed without them. */
+    keepDirectPulls: z
+      .boolean()
+      .optional()
+      .describe('do not add proxy and registries to a BuildKit that is installed without them'),
+    ...releaseShape('0.12.5', artifact),
+    ...takeOverShape,
+    ...undoDroppedShape,
+  })
+  .transform(
+    // Adds the release, and the registries of a bundle.
+    fromCatalogue((vars, catalogue) => {
+      const bundled = registriesSchema.parse(bundledRegistries(catalogue));
+      const fromBundle = Object.keys(bundled).length > 0 && {
+        registries: { ...bundled, ...vars.registries },
+        keepDirectPulls: vars.keepDirectPulls ?? (vars.registries ?? vars.proxy) === undefined,
+      };
 
-/** The section `buildkit` of a cluster's vars. Also list a var here if a cluster may set it. */
-export const buildkitSettings = z.strictObject({
-  enabled: z.boolean().default(false).describe('install BuildKit; false does not uninstall it'),
-  namespace: input.shape.namespace,
-});
+      return resolveRelease('buildkit', { ...vars, ...fromBundle }, catalogue);
+    }),
+  );
+
+export type BuildkitVars = z.output<typeof buildkitVars>;
+
+export const findProblems = ({ enabled, version }: BuildkitVars): readonly Diagnostic[] =>
+  problemIf(enabled && !isAtLeast(version, '0.12.5'), {
+    message: `buildkit ${version} is vulnerable to container escapes (CVE-2024-23651 and others)`,
+    fix: 'use 0.12.5 or later',
+  });

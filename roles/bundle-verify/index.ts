@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { defineRole, fields, precondition, type Resource, refused, sh } from '../../lib/index.ts';
 import { bundleMetadataName, checkFormatVersion, sections } from '../../lib/internal.ts';
 
-export const bundleVerifyVars = z.strictObject({
+const bundleVerifyVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
 });
 

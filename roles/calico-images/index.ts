@@ -11,7 +11,7 @@ import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, image, type Probe, sh } from '../../lib/index.ts';
 import { mirroredDownload, named, planned } from '../../lib/internal.ts';
 
-export const calicoImagesVars = calicoVars
+const calicoImagesVars = calicoVars
   .pick({
     version: true,
     source: true,
@@ -73,7 +73,7 @@ async function pullManifestImages(context: Context, vars: CalicoImagesVars): Pro
 }
 
 /** Lists the images of the manifest with this checksum, or none if the host does not have it. */
-export const manifestImagesProbe = (sha256: string): Probe<readonly string[]> => ({
+const manifestImagesProbe = (sha256: string): Probe<readonly string[]> => ({
   script: named(
     'calico-images',
     sh`for file in ${[calicoManifestPath, nextManifestPath]}; do

@@ -7,7 +7,7 @@ import { awaitBoth } from '../../kube/query-hosts.ts';
 import { defineRole, type HostHandle } from '../../lib/index.ts';
 import { assertNoProblems } from '../../lib/internal.ts';
 
-export const calicoPreflightVars = calicoVars
+const calicoPreflightVars = calicoVars
   .pick({ encapsulation: true, controlPlaneGroup: true, apiPort: true })
   .extend({ version: calicoVars.shape.version.optional().describe('Calico version to apply; unset: not checked') });
 

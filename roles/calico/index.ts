@@ -4,14 +4,16 @@ import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import { type CalicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { mirroredDownload } from '../../lib/internal.ts';
-import { compatVars, waitIfLegacy } from './compat.ts';
 import { prepareChange } from './running-calico.ts';
 import { calicoInput, checkVars, chooseCalico } from './vars.ts';
 
-const role = defineRole({
+/**
+ * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
+ * applies the manifest. The network-ready role waits for the pods to start.
+ */
+export const calico = defineRole({
   name: 'calico',
   vars: calicoInput,
   refuse: checkVars,
@@ -40,15 +42,8 @@ const role = defineRole({
     if (!isApplied) return;
 
     noteCappedReplicas(context, vars, settings.typhaReplicas);
-    await waitIfLegacy(context, vars, api);
   },
 });
-
-/**
- * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
- * applies the manifest. The network-ready role waits for the pods to start.
- */
-export const calico = withDefaults(compatVars, role);
 
 function noteCappedReplicas(context: Context, vars: CalicoVars, replicas: number): void {
   const isChosen = vars.noteCappedReplicas ?? vars.typhaReplicas !== defaultTyphaReplicas;
@@ -58,6 +53,3 @@ function noteCappedReplicas(context: Context, vars: CalicoVars, replicas: number
     `calico.typhaReplicas is ${vars.typhaReplicas}, but Typha gets ${replicas}: each replica needs its own node`,
   );
 }
-
-export { calicoSettings, calicoVars } from '../../kube/calico/vars.ts';
-export { calicoPorts, calicoWorkloads } from './compat.ts';

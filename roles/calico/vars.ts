@@ -8,6 +8,7 @@ import {
   unknownVersion,
   withVersion,
 } from '../../kube/downloads/defaults.ts';
+import { usesUpstreamCalico } from '../../kube/downloads/mirrors.ts';
 import { chooseCatalogue } from '../../kube/downloads/release.ts';
 import { noteSecurityFault } from '../../kube/downloads/security-note.ts';
 import {
@@ -20,7 +21,6 @@ import { listReleasePlugins } from '../../kube/network/cni-plugins.ts';
 import { defaultPodSubnet } from '../../kube/subnet.ts';
 import type { Context, Diagnostic, HostView } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
-import { ownSourceDefaults, withVariant } from './compat.ts';
 
 const { shape } = calicoVars;
 
@@ -71,17 +71,21 @@ function complete(vars: GivenVars, catalogue: SourceVars): CalicoVars {
   const source = vars.source ?? findCalicoManifest(release);
   if (source === undefined) throw unknownVersion(`${calicoManifestName(release)}-${version}`, "'SHA256'");
 
-  const earlier = vars.source === undefined ? undefined : ownSourceDefaults(catalogue);
-  const registries = earlier?.registries ?? calicoRegistries(release);
+  // With its own manifest, a caller gets the upstream images unless the mirror has a registry, and all of Calico's plugins.
+  const hasOwnSource = vars.source !== undefined;
+  const registries =
+    hasOwnSource && usesUpstreamCalico(catalogue)
+      ? { imageRegistry: shape.imageRegistry.parse(undefined) }
+      : calicoRegistries(release);
 
-  return withVariant({
+  return {
     ...(vars.imageRegistry === undefined && registries),
     ...vars,
     version,
     source,
     imageRegistry: vars.imageRegistry ?? registries.imageRegistry,
-    hostPlugins: vars.hostPlugins ?? earlier?.hostPlugins ?? [...listReleasePlugins(catalogue.versions.cniPlugins)],
-  });
+    hostPlugins: vars.hostPlugins ?? (hasOwnSource ? [] : [...listReleasePlugins(catalogue.versions.cniPlugins)]),
+  };
 }
 
 export function checkVars(vars: CalicoVars, _host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {

@@ -13,14 +13,14 @@ import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/
 import { cappedRenewBelow, certificateDays, minRenewBelow } from '../../kube/etcd/external/vars.ts';
 import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, file, pkg, sh, timer } from '../../lib/index.ts';
-import { kubeconfigSettings } from '../kubeconfig/index.ts';
+import { kubeconfig } from '../kubeconfig/index.ts';
 import { type EtcdRenewal, signerScript } from './etcd.ts';
 import { memberRenewalScript, renewalScript } from './script.ts';
 
-export const certificateScheduleVars = z.strictObject({
+const certificateScheduleVars = z.strictObject({
   schedule: renewalSchedule,
   days: certificatesSettings.shape.days,
-  users: kubeconfigSettings.shape.users,
+  users: kubeconfig.schema.shape.users,
   externalEtcd: externalEtcdSchema.optional().describe('set if etcd is external'),
   managedEtcd: z
     .strictObject({ group: z.string().default('etcd').describe('inventory group of the etcd hosts'), certificateDays })

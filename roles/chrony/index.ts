@@ -35,7 +35,3 @@ export const chrony = defineRole({
     if (running !== undefined && vars.waitForSync === undefined) noteClock(context, running);
   },
 });
-
-export { clockSynchronized } from '../../kube/host/clock.ts';
-export { followsSource } from './compat.ts';
-export { chronySettings, chronyVars } from './vars.ts';

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { defineRole } from '../../lib/index.ts';
 import { fileListingProbe, listCorrections } from './files.ts';
 
-export const cisFilesVars = z.strictObject({});
+const cisFilesVars = z.strictObject({});
 
 /**
  * Restricts the modes and owners of the files that kubeadm and the kubelet's packages write. It only takes permissions

@@ -1,6 +1,7 @@
 import { configPath, defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import { listAddressLogins, type Registry, resolveRegistries } from '../../kube/containerd/registries.ts';
 import { isFromArchive } from '../../kube/downloads/release.ts';
+import { runcPath } from '../../kube/paths.ts';
 import {
   type AnyResource,
   type Context,
@@ -16,7 +17,6 @@ import {
   sourceFor,
 } from '../../lib/index.ts';
 import { composedSecret, getAtPath, isAtLeast, memoize, startedAfter } from '../../lib/internal.ts';
-import { runcPath } from '../runc/index.ts';
 import {
   type ConfigVersion,
   configVersion,

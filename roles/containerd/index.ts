@@ -1,24 +1,26 @@
 import { restoredCgroups } from '../../kube/containerd/cgroups.ts';
+import { waitForCri } from '../../kube/containerd/cri.ts';
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { prepareRelease } from '../../kube/downloads/release.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
+import { finishEarlierRollback } from '../../kube/migrations/containerd-rollback.ts';
 import { defineRole, service, unit, withRollback } from '../../lib/index.ts';
-import { finishLegacyRollback } from './compat.ts';
+import { findProblems, preconditions } from './checks.ts';
 import { checkKubernetesSettings, configFile } from './config-file.ts';
-import { waitForCri } from './cri.ts';
 import { noteMirrorPaths, noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { trackLeftovers } from './leftovers.ts';
-import { findProblems, preconditions, schema } from './schema.ts';
 import { renderUnit, unitName } from './unit.ts';
 import { containerdVars } from './vars.ts';
 
 const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
 
-const role = defineRole({
+/**
+ * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
+ * config.toml, unit or proxy changed since it started. Containers keep running during a restart.
+ */
+export const containerd = defineRole({
   name: 'containerd',
   dir: import.meta.dirname,
-  // vars.ts declares the vars, and schema.ts adds the release, the pause image and the mirrors of an offline bundle.
-  vars: schema,
+  vars: containerdVars,
   refuse: findProblems,
   async run(context, requested) {
     const { facts, ensure } = context;
@@ -45,7 +47,7 @@ const role = defineRole({
       release.install({ takeoverOf: [...startupFiles, ...hostsFiles] }),
       leftovers.record,
       hostsFiles,
-      finishLegacyRollback,
+      finishEarlierRollback,
       withRollback(
         config,
         proxy.files,
@@ -63,11 +65,3 @@ const role = defineRole({
     await leftovers.remove(context);
   },
 });
-
-/**
- * Installs containerd, configures it for Kubernetes and waits for its CRI plugin. Restarts it only if its binaries,
- * config.toml, unit or proxy changed since it started. Containers keep running during a restart.
- */
-export const containerd = withDefaults(containerdVars, role);
-
-export { containerdSettings, containerdVars } from './vars.ts';

@@ -31,7 +31,7 @@ export function renderUnit({ template }: Pick<RoleContext, 'template'>, vars: Co
   const { openFiles, limits, slice, environment = {} } = vars;
   return template('containerd.service.ejs', {
     mount: findRootMount(vars),
-    trustedCAsChecksum: vars.trustedCAsChecksum ?? vars.authorities,
+    trustedCAsChecksum: vars.trustedCAsChecksum,
     environmentLines: [...proxyEnvironment(vars.proxy).unitLines, ...Object.entries(environment).map(formatVariable)],
     limits: Object.entries({ NOFILE: openFiles, ...defaultLimits, ...limits }),
     slice,

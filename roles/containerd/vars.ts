@@ -1,11 +1,13 @@
 import { z } from 'zod';
 import { loginsSchema, registriesSchema } from '../../kube/containerd/registry-vars.ts';
-import { catalogueKeys, releaseShape } from '../../kube/downloads/defaults.ts';
+import { fromCatalogue, releaseShape } from '../../kube/downloads/defaults.ts';
+import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
+import { resolveRelease } from '../../kube/downloads/release.ts';
+import { pauseImage } from '../../kube/downloads/sources.ts';
 import { undoDroppedShape } from '../../kube/host/leftovers.ts';
 import { proxySchema } from '../../kube/host/proxy.ts';
 import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, fields } from '../../lib/index.ts';
-import { renamedVar } from '../../lib/internal.ts';
 import { dataRoot } from './config.ts';
 import { unitShape } from './unit-vars.ts';
 
@@ -38,26 +40,32 @@ export const containerdSettings = z.strictObject({
   extra: z.string().default('').describe('TOML that is merged into config.toml; its keys override those of the role'),
 });
 
-/** The role's vars. A cluster derives the further ones from its other vars. */
-export const input = containerdSettings.extend({
-  ...releaseShape('1.6.33', artifact),
-  /** The HTTP proxy for image pulls. */
-  proxy: proxySchema.optional().describe('HTTP proxy for image pulls, and the hosts that bypass it'),
-  authorities: renamedVar(fields.sha256, 'authorities of role containerd', 'trustedCAsChecksum').optional(),
-  trustedCAsChecksum: fields.sha256
-    .optional()
-    .describe('checksum of the extra trusted CAs; containerd reads them only at startup, so a change restarts it'),
-  /** The pause image. Default: the one that kubeadm uses. */
-  sandboxImage: fields.taggedImage.optional().describe('pause image; default: the one that kubeadm uses'),
-  ...takeOverShape,
-  ...undoDroppedShape,
-});
-
-export const containerdVars = input.omit(catalogueKeys).extend({
-  version: input.shape.version.unwrap(),
-  source: artifact,
-  sandboxImage: fields.taggedImage.describe('pause image; must match the one that kubeadm uses'),
-});
+/** A cluster derives the further vars from its other vars. */
+export const containerdVars = containerdSettings
+  .extend({
+    ...releaseShape('1.6.33', artifact),
+    /** The HTTP proxy for image pulls. */
+    proxy: proxySchema.optional().describe('HTTP proxy for image pulls, and the hosts that bypass it'),
+    trustedCAsChecksum: fields.sha256
+      .optional()
+      .describe('checksum of the extra trusted CAs; containerd reads them only at startup, so a change restarts it'),
+    /** The pause image. Default: the one that kubeadm uses. */
+    sandboxImage: fields.taggedImage.optional().describe('pause image; default: the one that kubeadm uses'),
+    ...takeOverShape,
+    ...undoDroppedShape,
+  })
+  .transform(
+    // Adds the release, the pause image and the registries of a bundle.
+    fromCatalogue((vars, catalogue) => {
+      const release = resolveRelease('containerd', vars, catalogue);
+      return {
+        ...release,
+        source: release.source ?? {},
+        registries: { ...registriesSchema.parse(bundledRegistries(catalogue)), ...vars.registries },
+        sandboxImage: vars.sandboxImage ?? pauseImage(catalogue),
+      };
+    }),
+  );
 
 export type ContainerdVars = z.output<typeof containerdVars>;
 

@@ -21,7 +21,7 @@ import { checkImmutableSettings, findClusterConfiguration, listSans, mergeSettin
 import { type ControlPlaneState, controlPlaneStateProbe, tidiedFiles } from './pod-files.ts';
 import { restartChangedPods } from './restart.ts';
 
-export const controlPlaneConfigVars = z.strictObject({
+const controlPlaneConfigVars = z.strictObject({
   ...clusterShape,
   authorities: suppliedAuthorities,
   decrypts: z

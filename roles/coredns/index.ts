@@ -12,7 +12,7 @@ import { planned, roleRecord } from '../../lib/internal.ts';
 import { corednsNameServers, listOptions, listZones } from './name-servers.ts';
 import { corednsSettings, lacksTlsUpstreams, tlsUpstreamsFix } from './vars.ts';
 
-export const corednsVars = z.strictObject({
+const corednsVars = z.strictObject({
   ...corednsSettings.shape,
   ignoreAdmissionErrors,
   controlPlaneGroup: clusterShape.controlPlaneGroup,

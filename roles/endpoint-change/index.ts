@@ -15,5 +15,3 @@ export const endpointChange = defineRole({
     if (!context.inventory.some(({ name }) => name === vars.name)) await steps[vars.step](context, vars);
   },
 });
-
-export { endpointChangeVars } from './switch.ts';

@@ -18,7 +18,7 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { abbreviateNames, named } from '../../lib/internal.ts';
-import { hostname, hostnameVars } from '../hostname/index.ts';
+import { hostname } from '../hostname/index.ts';
 
 export const endpointChangeVars = z.strictObject({
   step: z.enum(['switch', 'release-vip']).describe('the step to run; use one play for each, in this order'),
@@ -26,7 +26,7 @@ export const endpointChangeVars = z.strictObject({
   name: fields.dnsName.describe('name of the endpoint'),
   port: fields.port.describe('port of the endpoint'),
   address: fields.address.optional().describe('address of the name in /etc/hosts; default: DNS resolves the name'),
-  ipv6: hostnameVars.shape.ipv6,
+  ipv6: hostname.schema.shape.ipv6,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
 });
 

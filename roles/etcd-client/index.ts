@@ -23,7 +23,7 @@ import { planned, problemIf } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
 
-export const etcdClientVars = z.strictObject({
+const etcdClientVars = z.strictObject({
   source: artifact.describe('release archive etcd-vVERSION-linux-ARCH.tar.gz; only etcdctl is installed'),
   etcdGroup: z.string().default('etcd').describe('inventory group of the etcd hosts'),
   caFile: absolutePath.describe('path of the etcd CA certificate'),

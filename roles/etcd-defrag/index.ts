@@ -4,14 +4,14 @@ import { controlPlaneTarget, hostApiServer, listControlPlanes } from '../../kube
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { etcdHosts, localEtcdctl } from '../../kube/etcd/external/peers.ts';
+import { etcdVars } from '../../kube/etcd/external/vars.ts';
 import { transferLeadership } from '../../kube/etcd/member-changes.ts';
 import { etcdStateProbe } from '../../kube/etcd/state.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { defineRole, type RoleContext } from '../../lib/index.ts';
-import { etcdVars } from '../etcd/index.ts';
 import { defragmentedMember, hasNoSpaceAlarm, noSpaceAlarmCleared } from './resources.ts';
 
-export const etcdDefragVars = z.strictObject({
+const etcdDefragVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
   endpointMode: clusterShape.endpointMode,

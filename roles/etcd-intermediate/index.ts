@@ -8,7 +8,7 @@ import { etcdPrerequisite, needsIntermediateEtcd } from '../../kube/etcd/version
 import { artifact, defineRole, type Resource, sh } from '../../lib/index.ts';
 import { minorVersion } from '../../lib/internal.ts';
 
-export const etcdIntermediateVars = z.strictObject({
+const etcdIntermediateVars = z.strictObject({
   target: etcdVars.shape.version.describe('the version that role etcd installs next'),
   version: etcdVars.shape.version.describe('version of `source`'),
   source: artifact.describe('release archive of the intermediate version'),

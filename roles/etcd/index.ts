@@ -65,26 +65,3 @@ function findBootstrapHost(
   const first = etcdHosts(inventory, etcdGroup).find(({ name }) => !failedHosts.has(name));
   return check && first?.name !== host.name ? first?.name : undefined;
 }
-
-export {
-  /** @deprecated Internal. */ etcdCaProbe as authorityState,
-  /** @deprecated Internal. */ signedCertificate as certificate,
-  /** @deprecated Internal. */ signingProbe as signed,
-} from '../../kube/etcd/external/certificate.ts';
-export {
-  /** @deprecated Internal. */ etcdKubeletDropInAbsent as kubeletFreed,
-} from '../../kube/etcd/external/install.ts';
-export {
-  /** @deprecated Internal. */ account as etcdAccount,
-} from '../../kube/etcd/external/paths.ts';
-export {
-  /** @deprecated Internal. */ etcdHosts,
-  /** @deprecated Internal. */ localEtcdctl as ownEtcdctl,
-  /** @deprecated Internal. */ probeEtcdPeers as askPeers,
-} from '../../kube/etcd/external/peers.ts';
-export {
-  /** @deprecated Internal. */ certificateDays,
-  etcdSettings,
-  etcdVars,
-  /** @deprecated Internal. */ renewBelow,
-} from '../../kube/etcd/external/vars.ts';

@@ -1,9 +1,6 @@
-import { isLegacyFirewall, withFirewalldPorts } from '../../kube/deprecated-port-vars.ts';
 import { noActiveUfw, ufwRulesUnloaded } from '../../kube/host/ufw.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { type AnyResource, defineRole, pkg, service, sh } from '../../lib/index.ts';
 import { problemIf, splitNetworks } from '../../lib/internal.ts';
-import { trustedZones } from './deprecated-zones.ts';
 import { noActiveFirewall, reportIgnoredPorts } from './mode.ts';
 import {
   hasFirewalld2,
@@ -16,10 +13,7 @@ import {
   serviceFile,
   servicePath,
 } from './rules.ts';
-import { type FirewallVars, firewalldVars, input } from './vars.ts';
-
-const hasNetworks = (vars: FirewallVars): boolean =>
-  vars.podSubnet !== undefined && (vars.nodeNetwork !== undefined || isLegacyFirewall(vars));
+import { firewalldVars } from './vars.ts';
 
 /**
  * A reload reports success even if firewalld rejects a file. At its next start it would then ignore all local
@@ -33,20 +27,21 @@ const runningFirewalld = (reloadOn: readonly AnyResource[]): AnyResource =>
     validate: sh`firewall-offline-cmd --check-config`,
   });
 
-const role = defineRole({
+/** Disables the firewall, configures firewalld to allow the cluster's traffic, or leaves both alone. */
+export const firewalld = defineRole({
   name: 'firewalld',
-  vars: input.overwrite(withFirewalldPorts),
+  vars: firewalldVars,
   refuse: (vars) =>
-    problemIf(vars.mode === 'rules' && !hasNetworks(vars), {
+    problemIf(vars.mode === 'rules' && (vars.nodeNetwork === undefined || vars.podSubnet === undefined), {
       message:
         'firewalld: mode rules needs nodeNetwork and podSubnet, or it would block traffic between hosts and pods',
       fix: 'set nodeNetwork and podSubnet',
     }),
   async run({ ensure, facts, inventory, note }, vars) {
-    const { mode, nodeNetwork, podSubnet, serviceSubnet, ports, extra } = vars;
+    const { mode, nodeNetwork, podSubnet, ports, extra } = vars;
     reportIgnoredPorts(vars);
     if (mode === 'unmanaged') return;
-    if (mode !== 'rules' || podSubnet === undefined) {
+    if (mode !== 'rules' || nodeNetwork === undefined || podSubnet === undefined) {
       // ufw on Ubuntu blocks the same traffic. A host that has neither service needs no change.
       const off = { enabled: false, running: false };
       await ensure(
@@ -60,23 +55,6 @@ const role = defineRole({
     const allPorts = [...ports, ...extra.map((what) => ({ what, owner: 'asked for', askedBy: 'anyone' as const }))];
     if (allPorts.length === 0) note('no cluster port is opened: mode is rules, but ports is empty');
     const noUfw = noActiveUfw(servicePath(publicService));
-    if (nodeNetwork === undefined) {
-      // Deprecated form: every port is open to anyone, and the cluster's subnets are trusted.
-      const publicPorts = serviceFile(
-        publicService,
-        allPorts.filter(({ askedBy }) => askedBy !== 'itself'),
-        facts.os.family,
-      );
-      const running = runningFirewalld([publicPorts]);
-      await ensure(
-        noUfw,
-        pkg('firewalld'),
-        publicPorts,
-        running,
-        trustedZones([splitNetworks(podSubnet), serviceSubnet ?? []].flat()),
-      );
-      return;
-    }
     const portsFor = (source: 'anyone' | 'hosts') => allPorts.filter(({ askedBy }) => askedBy === source);
     const files = [
       serviceFile(publicService, portsFor('anyone'), facts.os.family),
@@ -91,12 +69,3 @@ const role = defineRole({
     await ensure(noUfw, pkg('firewalld'), ...files, runningFirewalld(files), publicServiceEnabled());
   },
 });
-
-/** Disables the firewall, configures firewalld to allow the cluster's traffic, or leaves both alone. */
-export const firewalld = withDefaults(firewalldVars.overwrite(withFirewalldPorts), role);
-
-export {
-  firewalldSettings,
-  firewalldVars,
-  /** @deprecated Internal. */ firewallMode,
-} from './vars.ts';

@@ -1,5 +1,4 @@
 import { z } from 'zod';
-import { legacyFirewalldVars } from '../../kube/deprecated-port-vars.ts';
 import { portSchema } from '../../kube/ports.ts';
 import { clusterSubnet } from '../../kube/subnet.ts';
 import { fields } from '../../lib/index.ts';
@@ -20,7 +19,7 @@ export const firewalldSettings = z.strictObject({
     .describe('additional ports to open to all sources, such as `9100/tcp` or `5000-5010/udp`'),
 });
 
-export const input = firewalldSettings.extend({
+export const firewalldVars = firewalldSettings.extend({
   /** `off`, the default, DISABLES firewalld and ufw. `rules` opens a cluster's ports. `unmanaged` changes nothing. */
   mode: firewallMode.unwrap().optional().describe(`${firewallMode.description}. Default: off`),
   ports: z
@@ -52,9 +51,6 @@ export const input = firewalldSettings.extend({
     .array(fields.pattern(/^[\w.:/-]+$/, 'is not an address', '192.168.10.11'))
     .optional()
     .describe('further addresses that `auto` stands for'),
-  ...legacyFirewalldVars,
 });
 
-export const firewalldVars = input.extend({ mode: firewallMode });
-
-export type FirewallVars = z.output<typeof input>;
+export type FirewallVars = z.output<typeof firewalldVars>;

@@ -2,19 +2,18 @@ import { adminPaths, restoreBackends } from '../../kube/endpoint/backend-state.t
 import { haproxyConfig, selinuxRules, validateConfig } from '../../kube/endpoint/haproxy.ts';
 import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole, file, pkg, service, sh, takeover, withRollback } from '../../lib/index.ts';
 import { listenersAreFree, noteWrongBackends } from './checks.ts';
-import { haproxyVars } from './compat.ts';
-import { checkVars, defaultBackends, haproxyInput } from './vars.ts';
+import { checkVars, defaultBackends, haproxyVars } from './vars.ts';
 
 const unitName = 'haproxy.service';
 const printListeners = sh`awk '$1 == "bind" { print $2 }' ${haproxyConfig}`;
 
-const role = defineRole({
+/** Runs haproxy as a TCP load balancer in front of the ready Kubernetes API servers. It suits no other backends. */
+export const haproxy = defineRole({
   name: 'haproxy',
   dir: import.meta.dirname,
-  vars: haproxyInput,
+  vars: haproxyVars,
   refuse: checkVars,
   async run(context, vars) {
     const { ensure, facts, template } = context;
@@ -43,7 +42,6 @@ const role = defineRole({
       ...selinuxRules(facts),
       ...withRollback(config, running),
     ];
-    // The list is flat, because a context that a program builds itself returns no nested outcomes.
     const outcomes = await ensure(...resources);
     if (outcomes[resources.indexOf(running)]?.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
 
@@ -52,9 +50,3 @@ const role = defineRole({
     await restoreBackends(context, backends);
   },
 });
-
-/** Runs haproxy as a TCP load balancer in front of the ready Kubernetes API servers. It suits no other backends. */
-export const haproxy = withDefaults(haproxyVars, role);
-
-export { backInService, haproxyVars, outOfService } from './compat.ts';
-export { haproxySettings } from './vars.ts';

@@ -34,13 +34,12 @@ export const haproxySettings = z.strictObject({
 
 const backendName = fields.pattern(/^[\w.:-]+$/, 'may contain only letters, digits and . : _ -', 'cp1');
 
-export const backendList = z
+const backendList = z
   .array(z.strictObject({ name: backendName, address: fields.address, port: clusterShape.apiPort }))
   .min(1)
   .describe('all control-plane nodes; one that has not joined yet is marked down');
 
-/** The vars that the role accepts. */
-export const haproxyInput = haproxySettings.omit({ nodeLocalInterval: true }).extend({
+export const haproxyVars = haproxySettings.omit({ nodeLocalInterval: true }).extend({
   /** The port on which clients reach the API. Default: 8443. */
   port: clusterShape.endpointPort.describe('port on which clients reach the API'),
   /** Listens only on this virtual IP. Default: on all addresses. */
@@ -56,7 +55,7 @@ export const haproxyInput = haproxySettings.omit({ nodeLocalInterval: true }).ex
   ...takeOverShape,
 });
 
-type HaproxyInput = z.output<typeof haproxyInput>;
+type HaproxyVars = z.output<typeof haproxyVars>;
 type Backends = z.output<typeof backendList>;
 
 export const defaultBackends = (inventory: readonly HostView[]): Backends =>
@@ -67,7 +66,7 @@ export const defaultBackends = (inventory: readonly HostView[]): Backends =>
   }));
 
 /** Rejects a load balancer without backends, and ports that the host cannot give it. */
-export function checkVars(vars: HaproxyInput, host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
+export function checkVars(vars: HaproxyVars, host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
   const { port, address, livenessPort, backends = defaultBackends(inventory) } = vars;
   // On a virtual IP, haproxy shares its port with the API server.
   const exclusivePorts = address === undefined ? [port, livenessPort] : [livenessPort];

@@ -14,7 +14,7 @@ import { memoize } from '../../lib/internal.ts';
 import { cloudInitModuleOff, cloudInitOverride } from './cloud-init.ts';
 import { conflictMatcher, type Entry, nameNotOnLoopback, noEndpointConflict } from './hosts-file.ts';
 
-export const hostnameVars = z.strictObject({
+const hostnameVars = z.strictObject({
   endpoint: z
     .strictObject({
       name: fields.dnsName.describe('DNS name of the API endpoint'),

@@ -5,7 +5,7 @@ import { manifest } from '../../kube/manifests/manifest.ts';
 import { adminConf, ipv6DnsService } from '../../kube/paths.ts';
 import { defineRole } from '../../lib/index.ts';
 
-export const ipv6ServiceVars = z.strictObject({
+const ipv6ServiceVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
 });

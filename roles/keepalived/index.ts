@@ -1,15 +1,14 @@
 import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
 import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole, file, pkg, refused, service, sh, takeover, withRollback } from '../../lib/index.ts';
-import { keepalivedVars } from './compat.ts';
-import { checkVars, defaultMembers, keepalivedInput } from './vars.ts';
+import { checkVars, defaultMembers, keepalivedVars } from './vars.ts';
 import { reportingVipChange } from './vip-change.ts';
 
-const role = defineRole({
+/** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
+export const keepalived = defineRole({
   name: 'keepalived',
   dir: import.meta.dirname,
-  vars: keepalivedInput,
+  vars: keepalivedVars,
   refuse: checkVars,
   async run(context, vars) {
     const { ensure, facts, host, template, secretTemplate } = context;
@@ -51,9 +50,3 @@ const role = defineRole({
     );
   },
 });
-
-/** Runs keepalived, so that exactly one member holds the VIP and another takes over if its haproxy fails. */
-export const keepalived = withDefaults(keepalivedVars, role);
-
-export { keepalivedPriority, keepalivedVars, placeOf } from './compat.ts';
-export { keepalivedSettings } from './vars.ts';

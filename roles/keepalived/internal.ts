@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { defaultPriority, keepalivedPriority } from './vars.ts';
+export { defaultPriority, keepalivedPriority, keepalivedSettings } from './vars.ts';

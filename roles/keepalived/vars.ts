@@ -50,10 +50,9 @@ export const keepalivedPriority = priority
 /** Returns the priority of the member at this position in the inventory. */
 export const defaultPriority = (index: number): number => Math.max(1, 100 - index);
 
-export const memberList = z.array(z.strictObject({ name: z.string(), address: fields.address, priority })).min(1);
+const memberList = z.array(z.strictObject({ name: z.string(), address: fields.address, priority })).min(1);
 
-/** The vars that the role accepts. */
-export const keepalivedInput = keepalivedSettings.extend({
+export const keepalivedVars = keepalivedSettings.extend({
   /** An unused IPv4 address in the network of `interface`. */
   vip: fields.address.describe('virtual IP; an unused address in the network of the hosts'),
   /** All hosts that can hold the VIP. Default: the group controlPlane. */
@@ -67,7 +66,7 @@ export const keepalivedInput = keepalivedSettings.extend({
   ...takeOverShape,
 });
 
-type KeepalivedInput = z.output<typeof keepalivedInput>;
+type KeepalivedVars = z.output<typeof keepalivedVars>;
 type Members = z.output<typeof memberList>;
 
 export const defaultMembers = (inventory: readonly HostView[]): Members =>
@@ -78,11 +77,7 @@ export const defaultMembers = (inventory: readonly HostView[]): Members =>
   }));
 
 /** Rejects settings that would prevent a failover, or that keepalived would silently misread. */
-export function checkVars(
-  vars: KeepalivedInput,
-  host: HostView,
-  inventory: readonly HostView[],
-): readonly Diagnostic[] {
+export function checkVars(vars: KeepalivedVars, host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
   const { members = defaultMembers(inventory), vip, weight, authPass } = vars;
   const priorities = members.map((member) => member.priority);
   const spread = Math.max(...priorities) - Math.min(...priorities);

@@ -1,7 +1,7 @@
 import { listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
 import { restartOtherConsumers } from '../../kube/certificates/other-consumers.ts';
 import { certificatesInUse, restartOutdatedConsumers } from '../../kube/certificates/restart.ts';
-import { certificatesSettings, type KubeCertificatesVars, kubeCertificatesVars } from '../../kube/certificates/vars.ts';
+import { type KubeCertificatesVars, kubeCertificatesVars } from '../../kube/certificates/vars.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
@@ -9,8 +9,6 @@ import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, type Probe, pkg, type Script, scaledTimeout, sh } from '../../lib/index.ts';
 import { named, poll } from '../../lib/internal.ts';
 import { certificatesProbe, certificatesRenewed, type Lifetime } from './renew.ts';
-
-export { certificatesSettings, kubeCertificatesVars };
 
 /**
  * Renews the kubeadm certificates of a control-plane node in two steps, one play each. `renew` reissues them.

@@ -1,18 +1,11 @@
-import { z } from 'zod';
 import { lessGarbageCollection } from '../../kube/api/kubectl.ts';
 import { readContainerdDirectories } from '../../kube/containerd/directories.ts';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { withLayoutHint } from '../../kube/downloads/layout-hint.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
-import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { defineRole, fields, KonvergeError, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
+import { defineRole, KonvergeError, type Probe, type Resource, refused, sh } from '../../lib/index.ts';
 import { imageName, listingTimeout, pullImages, sections } from '../../lib/internal.ts';
-
-export const kubeImagesSettings = z.strictObject({
-  extra: z.array(fields.taggedImage).default([]).describe('additional images to pull on every host'),
-});
-
-export const kubeImagesVars = kubeImagesSettings.extend(clusterShape);
+import { kubeImagesVars } from './vars.ts';
 
 /**
  * Pre-pulls the images that kubeadm requires: all of them on control-plane nodes, and the node images on workers.

@@ -1,10 +1,10 @@
 import { downloadTools } from '../../kube/downloads/tools.ts';
-import { cniPackageHeld, kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
+import { cniPackageHeld, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { defineRole, packageRepo, service } from '../../lib/index.ts';
 import { kubePackagesInput } from './vars.ts';
 
-const role = defineRole({
+/** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
+export const kubePackages = defineRole({
   name: 'kube-packages',
   vars: kubePackagesInput,
   async run({ ensure }, vars) {
@@ -20,9 +20,3 @@ const role = defineRole({
     );
   },
 });
-
-/** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
-export const kubePackages = withDefaults(kubePackagesVars, role);
-
-export { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
-export { nodePackages } from './compat.ts';

@@ -12,7 +12,7 @@ import { listSelectedHosts } from '../../lib/internal.ts';
 import { readDesiredConfig } from './desired-config.ts';
 import { type KubeProxy, kubeProxyConfigured, kubeProxyProbe } from './kube-proxy.ts';
 
-export const kubeProxyConfigVars = z.strictObject({
+const kubeProxyConfigVars = z.strictObject({
   kubeProxy: clusterShape.kubeProxy,
   required: z.boolean().default(false).describe('install kube-proxy if it is missing, whoever removed it'),
   podSubnet: clusterShape.podSubnet

@@ -6,7 +6,7 @@ import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { type Context, defineRole, type RoleContext, sh, waitFor } from '../../lib/index.ts';
 import { planned } from '../../lib/internal.ts';
 
-export const kubeProxyRemovalVars = networkReadyVars.extend({
+const kubeProxyRemovalVars = networkReadyVars.extend({
   step: z
     .enum(['delete', 'clean'])
     .describe('delete: on the control-plane nodes; clean: in a later play, on all nodes'),

@@ -10,27 +10,24 @@ import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { mayServeEndpoint, startStaticPods } from '../../kube/static-pods/index.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
 import { decideInit, type InitDecision } from './decide-init.ts';
 import { checkEndpointReachable, usesLoadBalancer } from './endpoint-check.ts';
 import { writeInitFiles } from './files.ts';
 import { initConfig, initializedCluster } from './init-resource.ts';
 import { observeCluster } from './observe.ts';
-import { checkVars, type KubeadmInitVars, kubeadmInitInput, kubeadmInitVars } from './vars.ts';
-
-const role = defineRole({
-  name: 'kubeadm-init',
-  vars: kubeadmInitInput,
-  refuse: checkVars,
-  run: startCluster,
-});
+import { checkVars, type KubeadmInitVars, kubeadmInitVars } from './vars.ts';
 
 /**
  * Initializes the cluster if none exists. Run it on all control-plane nodes with `serial: 1`; only the first one that
  * has not failed in this run executes `kubeadm init`.
  */
-export const kubeadmInit = withDefaults(kubeadmInitVars, role);
+export const kubeadmInit = defineRole({
+  name: 'kubeadm-init',
+  vars: kubeadmInitVars,
+  refuse: checkVars,
+  run: startCluster,
+});
 
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */
 async function startCluster(context: Context, vars: KubeadmInitVars): Promise<void> {
@@ -85,5 +82,3 @@ async function waitAndRetry(context: Context, vars: KubeadmInitVars, reason: str
   // The API server is ready now, so the recursion ends: the node is either healthy or has an unfinished init.
   if (!context.check) await startCluster(context, vars);
 }
-
-export { kubeadmInitVars } from './vars.ts';

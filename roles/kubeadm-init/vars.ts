@@ -6,18 +6,16 @@ import { clusterDefaultsShape, resolveKubernetes } from '../../kube/kubeadm/defa
 import { clusterShape, kubeadmSettings } from '../../kube/kubeadm/settings.ts';
 import type { Diagnostic, HostView } from '../../lib/index.ts';
 
-export const kubeadmInitVars = z.strictObject({
-  ...clusterShape,
-  authorities: suppliedAuthorities,
-  assumeNoCluster: kubeadmSettings.shape.assumeNoCluster,
-});
-
-export type KubeadmInitVars = z.output<typeof kubeadmInitVars>;
-
-/** The vars that the role accepts. Add a var to `kubeadmInitVars`; this schema only derives the omitted ones. */
-export const kubeadmInitInput = kubeadmInitVars
+export const kubeadmInitVars = z
+  .strictObject({
+    ...clusterShape,
+    authorities: suppliedAuthorities,
+    assumeNoCluster: kubeadmSettings.shape.assumeNoCluster,
+  })
   .extend(clusterDefaultsShape)
   .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
+
+export type KubeadmInitVars = z.output<typeof kubeadmInitVars>;
 
 export function checkVars(
   vars: KubeadmInitVars,

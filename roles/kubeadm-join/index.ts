@@ -8,24 +8,21 @@ import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
 import { joinMarker } from '../../kube/paths.ts';
 import { startStaticPods } from '../../kube/static-pods/index.ts';
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 import { queryCluster } from './cluster-access.ts';
 import { hasCredentials, isJoinedWorker } from './host-state.ts';
 import { decideSteps, type JoinContext, runStep } from './steps.ts';
-import { type KubeadmJoinVars, kubeadmJoinInput, kubeadmJoinVars } from './vars.ts';
-
-const joinRole = defineRole({
-  name: 'kubeadm-join',
-  vars: kubeadmJoinInput,
-  run: joinCluster,
-});
+import { type KubeadmJoinVars, kubeadmJoinVars } from './vars.ts';
 
 /**
  * Joins the host to the cluster: as a control-plane node if it is in that group, otherwise as a worker. Control-plane
  * nodes must join one at a time (`oneByOne`); workers can join in parallel.
  */
-export const kubeadmJoin = withDefaults(kubeadmJoinVars, joinRole);
+export const kubeadmJoin = defineRole({
+  name: 'kubeadm-join',
+  vars: kubeadmJoinVars,
+  run: joinCluster,
+});
 
 /** Joins the host from any state. A healthy worker takes one round trip. */
 async function joinCluster(context: Context, vars: KubeadmJoinVars): Promise<void> {
@@ -80,6 +77,3 @@ function noteAddressMismatch({ host, note }: Context, { node }: KubeadmState): v
   if (node?.internalIP === host.address) return;
   note(`the Node address is ${node?.internalIP ?? 'unset'}, but the inventory address is ${host.address}`);
 }
-
-export { bootstrapToken, joinDataRevoked } from './compat.ts';
-export { kubeadmJoinVars } from './vars.ts';

@@ -1,8 +1,6 @@
 import { defineRole, type HostView } from '../../lib/index.ts';
 import { kubeadmLeaveVars, leaveCluster } from './leave.ts';
 
-export { kubeadmLeaveVars };
-
 /**
  * Removes hosts from the cluster: deletes their Nodes and etcd members, and resets the reachable ones. Run it on the
  * remaining control-plane nodes; the first healthy one does the work.

@@ -46,7 +46,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { assertNoProblems, renamedVar } from '../../lib/internal.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
 import { localClaimsProbe } from './local-volumes.ts';
 
@@ -66,7 +66,6 @@ export const kubeadmLeaveVars = z.strictObject({
     .describe('also remove hosts that have the volumes of bound claims; otherwise those block the removal'),
   workloadSeconds,
   ignoreAdmissionErrors,
-  deleteAlone: renamedVar(z.boolean(), 'deleteAlone', 'deleteUnmanagedPods').default(false),
 });
 
 type KubeadmLeaveVars = z.output<typeof kubeadmLeaveVars>;
@@ -198,7 +197,7 @@ const drainOptions = (vars: KubeadmLeaveVars) => ({
   why: 'leaves the cluster',
   seconds: vars.drainSeconds,
   workloadSeconds: vars.workloadSeconds,
-  deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.deleteAlone,
+  deleteUnmanagedPods: vars.deleteUnmanagedPods,
   staysCordoned: true,
 });
 

@@ -1,7 +1,7 @@
+import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
 import { defineRole, packageRepo, pkg } from '../../lib/index.ts';
-import { kubePackagesVars } from '../kube-packages/index.ts';
 
-export const kubeadmPackageVars = kubePackagesVars.omit({ upgrade: true });
+const kubeadmPackageVars = kubePackagesVars.omit({ upgrade: true });
 
 /**
  * Upgrades only the kubeadm package, from the repository of the target minor version. This is the first step of an

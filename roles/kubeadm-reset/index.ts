@@ -9,7 +9,7 @@ import { noteRemainingAddress } from '../../kube/static-pods/endpoint.ts';
 import { operations } from '../../kube/unfinished.ts';
 import { absent, type Context, defineRole, type Probe, refused, sh } from '../../lib/index.ts';
 
-export const kubeadmResetVars = z.strictObject({
+const kubeadmResetVars = z.strictObject({
   ...clusterShape,
   givenUp: z
     .boolean()
@@ -59,8 +59,3 @@ export const kubeadmReset = defineRole({
     }
   },
 });
-
-// Exported by earlier releases.
-export {
-  /** @deprecated Internal. */ resetNode as putBack,
-} from '../../kube/kubeadm/reset-node.ts';

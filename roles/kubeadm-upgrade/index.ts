@@ -15,7 +15,7 @@ import { outUnlessLost } from '../../lib/internal.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
 import { upgradedAddons, upgradedControlPlane } from './resources.ts';
 
-export const kubeadmUpgradeVars = z.strictObject({
+const kubeadmUpgradeVars = z.strictObject({
   step: z.enum(['resume', 'pull', 'etcd', 'upgrade']).describe('the step to run; use one play for each, in this order'),
   ...clusterShape,
 });

@@ -25,7 +25,7 @@ export function buildUpgradeConfig(stored: string, name: string, settings: Clust
     apiVersion: cluster.get('apiVersion'),
     kind: 'InitConfiguration',
     localAPIEndpoint: { advertiseAddress: api.address, bindPort: api.port },
-    nodeRegistration: { name, criSocket: settings.criSocket ?? criSocket },
+    nodeRegistration: { name, criSocket },
   };
   return `${stringify(init, { version: '1.1' })}---\n${cluster.toString({ lineWidth: 0 })}`;
 }

@@ -11,7 +11,7 @@ import {
   locallySignedCertificate,
 } from './bootstrap.ts';
 
-export const kubeletCertificateVars = z.strictObject({
+const kubeletCertificateVars = z.strictObject({
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,
   controlPlaneGroup: clusterShape.controlPlaneGroup,

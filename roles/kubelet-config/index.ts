@@ -6,7 +6,7 @@ import { updateKubelet } from '../../kube/kubelet/local-config.ts';
 import { defineRole } from '../../lib/index.ts';
 import { storeSharedFields } from './stored-config.ts';
 
-export const kubeletConfigVars = z.strictObject({
+const kubeletConfigVars = z.strictObject({
   kubelet: clusterShape.kubelet,
   sharedKubelet: clusterShape.sharedKubelet,
   unsharedKubelet: clusterShape.kubelet.describe(

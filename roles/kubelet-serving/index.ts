@@ -10,7 +10,7 @@ import { kubeletConf, kubeletConfig } from '../../kube/paths.ts';
 import { type Context, defineRole, type Probe, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
 
-export const kubeletServingVars = z.strictObject({
+const kubeletServingVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
   nodes: z

@@ -4,7 +4,7 @@ import { restartOtherConsumers } from '../../kube/certificates/other-consumers.t
 import { getHostRole, hostApiServer, listControlPlanes, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { uncordonedNode } from '../../kube/drain/cordon.ts';
-import { nodePackages } from '../../kube/kubeadm/packages.ts';
+import { kubePackagesVars, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { removeStoredResolverVia } from '../../kube/kubelet/resolver.ts';
 import { adminConf, apiServerCertFile } from '../../kube/paths.ts';
@@ -12,10 +12,9 @@ import { listUnhealthyNames } from '../../kube/upgrade/unhealthy-pods.ts';
 import { clusterVersionsProbe, kubeletSkewProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, type RoleContext, refused } from '../../lib/index.ts';
 import { isAtLeast, minorVersion } from '../../lib/internal.ts';
-import { kubePackagesVars } from '../kube-packages/index.ts';
 import { restartedKubelet, upgradedKubeletConfig, waitForNodeAndSystemPods, waitForStableKubelet } from './kubelet.ts';
 
-export const kubeletUpgradeVars = z.strictObject({
+const kubeletUpgradeVars = z.strictObject({
   ...kubePackagesVars.omit({ upgrade: true }).shape,
   kubelet: clusterShape.kubelet,
   ignorePreflightErrors: clusterShape.ignorePreflightErrors,

@@ -18,10 +18,11 @@ import {
   unit,
   withRollback,
 } from '../../lib/index.ts';
-import { haproxyVars } from '../haproxy/index.ts';
+import { haproxy } from '../haproxy/index.ts';
 
-export const localHaproxyVars = z.strictObject({
-  ...haproxyVars.shape,
+const localHaproxyVars = z.strictObject({
+  ...haproxy.schema.shape,
+  backends: haproxy.schema.shape.backends.unwrap(),
   address: fields.address.describe('loopback address to listen on'),
   port: clusterShape.apiPort.describe(
     'port to listen on; an API server with the same port needs --permit-port-sharing',

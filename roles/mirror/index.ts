@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
 import { manifestKinds } from '../../lib/internal.ts';
 
-export const mirrorVars = z.strictObject({
+const mirrorVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
   port: fields.port.describe('HTTP port; all content is verified by signature or sha256'),
 });

@@ -9,7 +9,7 @@ import { badInput, defineRole, fields, file } from '../../lib/index.ts';
 import { findYamlCharacter, mirroredDownload } from '../../lib/internal.ts';
 import { noteLeftovers } from './leftovers.ts';
 
-export const networkManifestVars = z.strictObject({
+const networkManifestVars = z.strictObject({
   text: z.string().optional().describe('content of the manifest; set either this or `source`'),
   source: z
     .strictObject({ urls: z.array(z.url()).min(1).describe('tried in order'), sha256: fields.sha256 })

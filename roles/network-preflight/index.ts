@@ -1,13 +1,14 @@
 import { z } from 'zod';
 import { listControlPlanes } from '../../kube/control-plane/nodes.ts';
-import { parseReport, type Report, reports } from '../../kube/host/report.ts';
+import { type Report, reports } from '../../kube/host/report.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
-import { checkSubnetsUnchanged, subnetsScript } from '../../kube/network/subnets.ts';
+import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { ifReachable, tryConnect } from '../../kube/query-hosts.ts';
-import { type Context, type Diagnostic, defineRole, type HostView, type Probe, sh } from '../../lib/index.ts';
+import { type Context, type Diagnostic, defineRole, type HostView } from '../../lib/index.ts';
 import { assertNoProblems, familyOf, problemIf } from '../../lib/internal.ts';
+import { runningNetworkProbe } from './probe.ts';
 
-export const networkPreflightVars = z.strictObject({
+const networkPreflightVars = z.strictObject({
   podSubnet: clusterShape.podSubnet,
   serviceSubnet: clusterShape.serviceSubnet,
   controlPlaneGroup: clusterShape.controlPlaneGroup,
@@ -26,14 +27,6 @@ export const networkPreflight = defineRole({
     assertNoProblems([...checkSubnetsUnchanged(report, vars), ...checkResolvedAddresses(report, context.inventory)]);
   },
 });
-
-/** The block that role hostname writes to /etc/hosts records the address that each host had in the last run. */
-export const runningNetworkProbe: Probe<Report> = {
-  script: sh`${subnetsScript}
-sed -n '/^# BEGIN cluster (konverge)$/,/^# END cluster (konverge)$/s/^[^#]/host &/p' /etc/hosts 2>/dev/null
-exit 0`,
-  parse: (out) => parseReport(out.toString('utf8')),
-};
 
 /** Reads files, not the API, whose address is in question. */
 async function readRunningNetwork(context: Context, group: string): Promise<Report | undefined> {

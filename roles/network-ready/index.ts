@@ -6,8 +6,6 @@ import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
 import { listSelectedHosts } from '../../lib/internal.ts';
 
-export { networkReadyVars };
-
 /**
  * Waits until the network plugin is ready on every selected node, and spreads CoreDNS over more than one node. The plugin is
  * installed before the other hosts join, so all CoreDNS pods start on the first node. Only the first healthy

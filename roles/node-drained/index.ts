@@ -1,34 +1,12 @@
-import { z } from 'zod';
+import type { z } from 'zod';
 import { hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import { drainNode } from '../../kube/drain/drain.ts';
 import { isOnlyNode } from '../../kube/drain/only-node.ts';
-import { rollingDrainShape } from '../../kube/drain/options.ts';
-import { clusterShape } from '../../kube/kubeadm/settings.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
-import { defineRole, fields, type RoleContext } from '../../lib/index.ts';
-import { renamedVar } from '../../lib/internal.ts';
-import { runcPath } from '../runc/index.ts';
+import { defineRole, type RoleContext } from '../../lib/index.ts';
 import { describeSkippedContainerd, listDrainReasons } from './reasons.ts';
-
-export const drainSettings = z.strictObject({
-  seconds: fields.seconds
-    .default(600)
-    .describe('how long to wait for PodDisruptionBudgets, terminating pods and running jobs, in seconds'),
-  deleteUnmanagedPods: z
-    .boolean()
-    .default(false)
-    .describe('also delete pods that have no controller; otherwise they block the drain'),
-  evenAlone: renamedVar(z.boolean(), 'evenAlone', 'deleteUnmanagedPods').default(false),
-});
-
-export const nodeDrainedVars = drainSettings.extend({
-  version: clusterShape.version.describe('target kubelet version'),
-  containerd: fields.version('1.7.2').describe('target containerd version'),
-  runc: fields.version('1.1.12').describe('target runc version'),
-  ...rollingDrainShape,
-  controlPlaneGroup: clusterShape.controlPlaneGroup,
-  apiPort: clusterShape.apiPort,
-});
+import { nodeDrainedVars } from './vars.ts';
 
 type NodeDrainedVars = z.output<typeof nodeDrainedVars>;
 
@@ -57,7 +35,7 @@ async function drainIfNeeded(context: RoleContext, vars: NodeDrainedVars): Promi
     {
       ...vars,
       why: `upgrade: ${reasons.join(', ')}`,
-      deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
+      deleteUnmanagedPods: vars.deleteUnmanagedPods,
     },
   );
 }

@@ -87,5 +87,3 @@ function noteKeptTaints(
       : `the inventory has no workers, but the control-plane taint keeps your pods off ${names}: set kubeadm.taintControlPlanes to false to remove it, or to true to keep it`,
   );
 }
-
-export { nodeMetadataVars } from './vars.ts';

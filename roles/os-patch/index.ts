@@ -191,5 +191,3 @@ async function finish(context: Context, vars: OsPatchVars, state: HostState): Pr
   }
   await ensure(patchFinished);
 }
-
-export { osPatchVars, patchSettings } from './vars.ts';

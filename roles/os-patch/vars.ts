@@ -1,10 +1,10 @@
 import { z } from 'zod';
 import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { rollingDrainShape } from '../../kube/drain/options.ts';
+import { etcdVars } from '../../kube/etcd/external/vars.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
-import { etcdVars } from '../etcd/index.ts';
-import { drainSettings } from '../node-drained/index.ts';
+import { nodeDrained } from '../node-drained/index.ts';
 
 const packageGlob = z
   .string()
@@ -36,8 +36,8 @@ export const osPatchVars = patchSettings.extend({
     .describe(
       'resume patches only a host that an earlier run left unfinished; check changes nothing; prepare only checks and downloads',
     ),
-  drainSeconds: drainSettings.shape.seconds,
-  deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
+  drainSeconds: nodeDrained.schema.shape.seconds,
+  deleteUnmanagedPods: nodeDrained.schema.shape.deleteUnmanagedPods,
   ignoreAdmissionErrors,
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,

@@ -112,11 +112,6 @@ function withKept(own: string, { text, privateMode }: Kept): Parameters<typeof f
   return { mode: privateMode, ...options, content: composedSecret(own + text) };
 }
 
-export {
-  packageReposVars,
-  packagesSettings,
-} from './vars.ts';
-
 type FileProbe = ReturnType<typeof file> extends Resource<infer State> ? State : never;
 
 interface RepoFileState {
@@ -190,7 +185,3 @@ function isEnabled(before: string, repository: string): boolean {
   const section = before.split(/^\[/m).find((part) => part.startsWith(`${repository}]`));
   return section !== undefined && isEnabledSection(section);
 }
-
-export {
-  /** @deprecated Internal. */ packageMirror,
-} from '../../kube/downloads/package-mirror.ts';

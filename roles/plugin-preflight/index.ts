@@ -7,7 +7,7 @@ import { assertNoProblems } from '../../lib/internal.ts';
 
 const text = z.string().optional();
 
-export const pluginPreflightVars = z.strictObject({
+const pluginPreflightVars = z.strictObject({
   plugin: z.string().describe('value of network.plugin'),
   release: text.describe('NAMESPACE/NAME of its Helm release'),
   adopt: z.boolean().optional().describe('the running plugin is this chart, although konverge did not install it'),

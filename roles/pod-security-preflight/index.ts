@@ -5,7 +5,7 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { defineRole, type Probe, sh } from '../../lib/index.ts';
 import { createPodSchema, findViolations, levels, type Pod, type Policy } from './standards.ts';
 
-export const podSecurityPreflightVars = z.strictObject({
+const podSecurityPreflightVars = z.strictObject({
   enforce: z.enum(levels).describe('level of the namespaces without an enforce label'),
   version: z.string().default('latest').describe('version of the Pod Security Standards, such as v1.34'),
   exemptNamespaces: z.array(z.string()).default([]).describe('namespaces whose pods are not checked'),

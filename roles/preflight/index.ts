@@ -1,4 +1,3 @@
-import { withPreflightPorts } from '../../kube/deprecated-port-vars.ts';
 import { extraModulesPackage, needsExtraModules } from '../../kube/host/extra-modules.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
@@ -30,7 +29,7 @@ import { type PreflightVars, preflightVars } from './vars.ts';
 /** Checks that a host can safely join the cluster, and reports all problems at once. It changes nothing. */
 export const preflight = defineRole({
   name: 'preflight',
-  vars: preflightVars.overwrite(withPreflightPorts),
+  vars: preflightVars,
   async run(context, vars) {
     const { host, facts } = context;
     await context.ensure(vars.repository !== undefined && usableRepository(vars.repository, vars.ignore));
@@ -114,9 +113,3 @@ function buildQuery({ host, facts }: Context, vars: PreflightVars): InstallQuery
     modulesPackage: vars.node && needsExtraModules(facts) ? extraModulesPackage(facts.kernel)?.name : undefined,
   };
 }
-
-export {
-  /** @deprecated Use `Diagnostic` from 'konverge'. */ type Complaint,
-  /** @deprecated Internal. */ refuse,
-} from './deprecated.ts';
-export { preflightSettings, preflightVars } from './vars.ts';

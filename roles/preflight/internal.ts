@@ -4,3 +4,4 @@ export { checkRegisteredName, readNodeName } from './identity.ts';
 export { distributionUnits } from './leftovers.ts';
 export { printKubeletCertificate } from './probe.ts';
 export { applyIgnore } from './results.ts';
+export { preflightSettings } from './vars.ts';

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
-import { legacyPreflightVars } from '../../kube/deprecated-port-vars.ts';
 import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { portSchema } from '../../kube/ports.ts';
@@ -122,7 +121,6 @@ export const preflightVars = preflightSettings.extend({
     .optional()
     .describe('repository of the Kubernetes packages'),
   requirements: requirements.prefault({}).describe('the settings that a new host is checked against'),
-  ...legacyPreflightVars,
 });
 
 export type PreflightVars = z.output<typeof preflightVars>;

@@ -11,13 +11,12 @@ import {
   file,
   sh,
 } from '../../lib/index.ts';
-import { hasUrlCredentials, protectUrlCredentials, renamedVar } from '../../lib/internal.ts';
+import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
 import { proxiedRepositories } from './repositories.ts';
 
-export const proxyAndCaVars = z.strictObject({
+const proxyAndCaVars = z.strictObject({
   proxy: proxySchema.optional().describe('HTTP proxy for packages and downloads; containerd is configured separately'),
   trustedCAs: z.string().optional().describe('CA certificates (PEM) to trust in addition to those of the distribution'),
-  authorities: renamedVar(z.string(), 'authorities', 'trustedCAs').optional(),
 });
 
 /**
@@ -27,7 +26,7 @@ export const proxyAndCaVars = z.strictObject({
 export const proxyAndCa = defineRole({
   name: 'proxy-and-ca',
   vars: proxyAndCaVars,
-  async run(context, { proxy, authorities, trustedCAs = authorities }) {
+  async run(context, { proxy, trustedCAs }) {
     // Without its port, the entry would also exempt the host's other services, which only the user can decide.
     for (const { entry, target } of listPortExceptions(proxy?.except ?? [])) {
       context.note(

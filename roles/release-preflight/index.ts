@@ -6,7 +6,7 @@ import { etcdManifest } from '../../kube/paths.ts';
 import { defineRole, fields, type Probe, sh } from '../../lib/index.ts';
 import { assertNoProblems, sections } from '../../lib/internal.ts';
 
-export const releasePreflightVars = z.strictObject({
+const releasePreflightVars = z.strictObject({
   excluded: z
     .array(
       z.object({
@@ -32,7 +32,7 @@ export const releasePreflight = defineRole({
   },
 });
 
-export const installedProbe: Probe<Readonly<Record<'containerd' | 'etcd', string | undefined>>> = sections(
+const installedProbe: Probe<Readonly<Record<'containerd' | 'etcd', string | undefined>>> = sections(
   'installed-releases',
   { containerd: sh`containerd --version 2>/dev/null`, etcd: sh`cat ${etcdManifest} 2>/dev/null || :` },
   (output) => ({

@@ -39,12 +39,13 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { assertNoProblems, named, planned, sections } from '../../lib/internal.ts';
-import { restoreVars } from '../restore/index.ts';
+import { restore } from '../restore/index.ts';
 
-export const restoreMemberVars = z.strictObject({
-  id: restoreVars.shape.id.describe('a new ID for each run, which names the directory of the previous data'),
-  cluster: restoreVars.shape.cluster.describe('cluster name'),
-  ...restoreVars.pick({ members: true, external: true, dataDir: true, controlPlaneGroup: true, apiPort: true }).shape,
+const restoreMemberVars = z.strictObject({
+  id: restore.schema.shape.id.describe('a new ID for each run, which names the directory of the previous data'),
+  cluster: restore.schema.shape.cluster.describe('cluster name'),
+  ...restore.schema.pick({ members: true, external: true, dataDir: true, controlPlaneGroup: true, apiPort: true })
+    .shape,
   endpointMode: clusterShape.endpointMode,
 });
 

@@ -116,8 +116,4 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   },
 };
 
-export {
-  resolveBackupFile,
-  /** @deprecated Use `resolveBackupFile`. */ resolveBackupFile as backupAt,
-} from './backup-file.ts';
-export { restoreVars } from './vars.ts';
+export { resolveBackupFile } from './backup-file.ts';

@@ -24,7 +24,7 @@ import { encryptionStateProbe, isEncrypted, privateKeyFile } from '../../kube/en
 import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { absent, type Context, defineRole, refused } from '../../lib/index.ts';
 
-export const secretsEncryptionVars = z.strictObject({
+const secretsEncryptionVars = z.strictObject({
   step: z
     .enum(['prepare', 'finish', 'rotate'])
     .describe('prepare runs before nodes join, finish after control-plane-config; rotate replaces the key'),

@@ -23,8 +23,3 @@ export const selinux = defineRole({
     );
   },
 });
-
-export {
-  /** @deprecated Internal. */ selinuxMode,
-  selinuxVars,
-} from './vars.ts';

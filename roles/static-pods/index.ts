@@ -3,7 +3,7 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { updateStaticPods } from '../../kube/static-pods/index.ts';
 import { defineRole } from '../../lib/index.ts';
 
-export const staticPodsVars = z.strictObject({
+const staticPodsVars = z.strictObject({
   staticPods: clusterShape.staticPods,
   endpoint: clusterShape.endpoint,
   endpointPort: clusterShape.endpointPort,

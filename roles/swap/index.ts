@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { defineRole, type Probe, sh, swapOff } from '../../lib/index.ts';
 
-export const swapVars = z.strictObject({
+const swapVars = z.strictObject({
   /** Leaves swap as it is. By default, the role turns it off. */
   keep: z.boolean().default(false).describe('leave swap as it is, for a kubelet with failSwapOn: false'),
   /** With `keep`: notes a host that has no active swap. */

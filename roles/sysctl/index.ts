@@ -1,4 +1,3 @@
-import { withDefaults } from '../../kube/with-defaults.ts';
 import { defineRole } from '../../lib/index.ts';
 import { describeOverrides, sysctlsWithoutOverrideNotes } from '../../lib/internal.ts';
 import { beginChange } from './leftovers.ts';
@@ -7,11 +6,12 @@ import { configureNetworkServices } from './network-services.ts';
 import { fileNames } from './paths.ts';
 import { acceptRouterAdvertisements, advertisementsProbe } from './router-advertisements.ts';
 import { protectOtherUses } from './shared-file.ts';
-import { completeVars, findConflictingSysctls, input, sysctlVars } from './vars.ts';
+import { findConflictingSysctls, sysctlVars } from './vars.ts';
 
-const role = defineRole({
+/** Loads kernel modules and sets sysctls, now and at boot. */
+export const sysctl = defineRole({
   name: 'sysctl',
-  vars: input.transform(completeVars),
+  vars: sysctlVars,
   refuse: findConflictingSysctls,
   async run(context, vars) {
     const { facts, ensure, read, note } = context;
@@ -37,9 +37,3 @@ const role = defineRole({
     await configureNetworkServices(context, vars, hostSettings);
   },
 });
-
-/** Loads kernel modules and sets sysctls, now and at boot. */
-export const sysctl = withDefaults(sysctlVars, role);
-
-export { kernelModules, networkManager } from './compat.ts';
-export { kernelSettings, sysctlVars } from './vars.ts';

@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { kernelModules, networkManager, unmanagedDevicesFile } from './vars.ts';
+export { kernelModules, kernelSettings, networkManager, unmanagedDevicesFile } from './vars.ts';

@@ -35,8 +35,7 @@ export const networkManager = z
   .default('unmanaged')
   .describe('unmanaged: make NetworkManager, if installed, ignore the interfaces of the pod network');
 
-/** The role's vars. Add a var here. */
-export const input = z.strictObject({
+const givenVars = z.strictObject({
   /** Gives this use of the role its own files, and turns off the defaults of a Kubernetes node. */
   // The name `ra` would give the file of `keepRouterAdvertisements`.
   name: fields
@@ -77,17 +76,26 @@ export const input = z.strictObject({
   ...undoDroppedShape,
 });
 
-export const sysctlVars = input.extend({ modules: kernelModules, networkManager });
+export const sysctlVars = givenVars.transform(completeVars);
 
-export type SysctlVars = z.output<typeof sysctlVars>;
+type GivenVars = z.output<typeof givenVars>;
+
+export interface SysctlVars extends GivenVars {
+  readonly modules: z.output<typeof kernelModules>;
+  readonly networkManager: z.output<typeof networkManager>;
+}
 
 export const forwarding = 'net.ipv4.ip_forward';
 
 /** A use without a name has the defaults of a Kubernetes node. */
-export function completeVars(vars: z.output<typeof input>): SysctlVars {
+function completeVars(vars: GivenVars): SysctlVars {
   if (vars.name !== undefined)
     return { ...vars, modules: vars.modules ?? [], networkManager: vars.networkManager ?? 'leave' };
-  const complete = sysctlVars.parse(vars);
+  const complete = {
+    ...vars,
+    modules: kernelModules.parse(vars.modules),
+    networkManager: networkManager.parse(vars.networkManager),
+  };
   if (vars.modules === undefined && !Object.keys(vars.settings).map(sysctlKey).includes(forwarding)) {
     warn(
       `role sysctl also prepares the host for Kubernetes: it loads ${complete.modules.join(', ')}, and configures NetworkManager; set name to apply only your settings, or list the modules`,

@@ -80,5 +80,3 @@ async function checkCilium(via: HostHandle, vars: UpgradePreflightVars): Promise
   const desired = { plugin: 'cilium', release: ciliumRelease, version: vars.cilium };
   return checkPluginChange(via, hostApiServer(via.host, vars), desired);
 }
-
-export { upgradePreflightVars } from './vars.ts';

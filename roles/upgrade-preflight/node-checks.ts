@@ -3,10 +3,10 @@
 import { checkAdmission } from '../../kube/api/admission.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { checkDrain, clusterDns } from '../../kube/drain/obstacles.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import type { ClusterVersions } from '../../kube/upgrade/versions.ts';
 import type { Context, Diagnostic, HostHandle } from '../../lib/index.ts';
-import { runcPath } from '../runc/index.ts';
 import type { UpgradePreflightVars } from './vars.ts';
 
 /** Whether an interrupted run has left a Node cordoned. A refusal would keep it so. */
@@ -49,7 +49,7 @@ export async function checkNodeDrain(
   if (!changesKubelet && (isResumed(nodes) || !(await changesRuntime(context, vars)))) return [];
   return checkDrain(context, via, {
     ...vars,
-    deleteUnmanagedPods: vars.deleteUnmanagedPods || vars.evenAlone,
+    deleteUnmanagedPods: vars.deleteUnmanagedPods,
   });
 }
 

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { fields } from '../../lib/index.ts';
-import { drainSettings } from '../node-drained/index.ts';
+import { nodeDrained } from '../node-drained/index.ts';
 
 export const ignoreRemovedApis = z
   .array(fields.pattern(/^[a-z0-9.-]+\/v\w+$/, 'is not a GROUP/VERSION', 'flowcontrol.apiserver.k8s.io/v1beta3'))
@@ -11,8 +11,7 @@ export const ignoreRemovedApis = z
 
 export const upgradePreflightVars = z.strictObject({
   ...clusterShape,
-  deleteUnmanagedPods: drainSettings.shape.deleteUnmanagedPods,
-  evenAlone: drainSettings.shape.evenAlone,
+  deleteUnmanagedPods: nodeDrained.schema.shape.deleteUnmanagedPods,
   ignoreAdmissionErrors,
   ignoreRemovedApis,
   containerd: fields.version('1.7.2').describe('target containerd version'),

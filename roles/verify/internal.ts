@@ -16,5 +16,5 @@ export {
 export { checkDataPlane } from './data-plane/check.ts';
 export { type DataPlaneReport } from './data-plane/diagnose.ts';
 export { clockNotSynchronized, endpointUnreachable, kubeletFindings, vipFindings } from './host-checks.ts';
-export { defaultSeconds, defaultStandaloneSeconds, getWaitSeconds } from './vars.ts';
+export { defaultSeconds, defaultStandaloneSeconds, getWaitSeconds, verifySettings } from './vars.ts';
 export { verifyWorkloads } from './workloads.ts';

@@ -143,25 +143,10 @@ ${list.join('')}} = entryExports;
   writeFileSync(join(root, 'entries/modules', `${name}.js`), code);
 }
 
-/** The deprecated entry points are separate modules, so that each prints its note only when it is imported. */
-async function buildDeprecatedEntries(): Promise<void> {
-  await build({
-    entryPoints: ['entries/deprecated/*.ts'],
-    absWorkingDir: root,
-    outdir: join(dist, 'compat'),
-    bundle: true,
-    packages: 'external',
-    format: 'esm',
-    platform: 'node',
-    target,
-  });
-}
-
 async function buildPackage(): Promise<void> {
   rmSync(dist, { recursive: true, force: true });
   mkdirSync(join(dist, 'roles'), { recursive: true });
   compile('entries/loader.ts', 'loader.js');
-  await buildDeprecatedEntries();
   await bundle();
   const built = loadBundle();
   for (const [name, file] of entryFiles) {

@@ -10,13 +10,8 @@ import { camelCase, loadRoleSchema, roleNames } from '../../scripts/roles.ts';
 import { inventories } from '../cluster/inventories.ts';
 import { loadFixture } from '../support/inventory.ts';
 
-/** Lists the keys of an object schema, apart from deprecated ones. */
-function schemaKeys(schema: ZodType): readonly string[] {
-  const { properties } = z
-    .looseObject({ properties: z.record(z.string(), z.looseObject({ deprecated: z.boolean().optional() })).optional() })
-    .parse(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }));
-  return Object.entries(properties ?? {}).flatMap(([name, { deprecated }]) => (deprecated === true ? [] : [name]));
-}
+const schemaKeys = (schema: ZodType): readonly string[] =>
+  Object.keys(z.toJSONSchema(schema, { io: 'input', unrepresentable: 'any' }).properties ?? {});
 
 const vars: Readonly<Record<string, ZodType>> = clusterVars.shape;
 
@@ -78,6 +73,9 @@ const setByPlaybook =
 const derivedElsewhere =
   /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^calico: refuseDowngrade$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (refuseCalicoDowngrade|endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
 
+/** Vars with which a role on its own finds the release that a cluster passes to it. */
+const selectsRelease = /: (kubernetes|mirror|checksums)$|^(runc|crictl|nerdctl): version$/;
+
 test('every role var can be set in group_vars or is derived from the inventory', async () => {
   const passed = await passedVars();
   const unreachable: string[] = [];
@@ -86,7 +84,7 @@ test('every role var can be set in group_vars or is derived from the inventory',
     const missing = schemaKeys(await loadRoleSchema(role)).filter(
       (key) =>
         passed.get(name)?.has(key) !== true &&
-        ![setByPlaybook, derivedElsewhere].some((pattern) => pattern.test(`${role}: ${key}`)),
+        ![setByPlaybook, derivedElsewhere, selectsRelease].some((pattern) => pattern.test(`${role}: ${key}`)),
     );
     unreachable.push(...missing.map((key) => `${role}: ${key}`));
   }

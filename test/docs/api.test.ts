@@ -1,7 +1,5 @@
 import { expect, it } from 'vitest';
-import * as deprecatedCluster from '../../compat/exports/cluster.ts';
 import * as deprecatedKonverge from '../../compat/exports/konverge.ts';
-import * as deprecatedKubernetes from '../../compat/exports/kubernetes.ts';
 import * as deprecatedTesting from '../../compat/exports/testing.ts';
 import * as ansible from '../../entries/ansible.ts';
 import * as certificates from '../../entries/certificates.ts';
@@ -18,8 +16,8 @@ const sections = read('docs/reference/api.md').split('\n## ');
 it.each([
   ['konverge', konverge, deprecatedKonverge],
   ['konverge/ansible', ansible, {}],
-  ['konverge/cluster', cluster, deprecatedCluster],
-  ['konverge/kubernetes', kubernetes, deprecatedKubernetes],
+  ['konverge/cluster', cluster, {}],
+  ['konverge/kubernetes', kubernetes, {}],
   ['konverge/postgres', postgres, {}],
   ['konverge/mysql', mysql, {}],
   ['konverge/certificates', certificates, {}],

@@ -56,7 +56,7 @@ describe('selection on an existing cluster', () => {
   });
 });
 
-const userPlaybook = `import type { inventory } from 'konverge/hosts';
+const userPlaybook = `import type { inventory } from '${new URL('../../hosts.ts', import.meta.url).pathname}';
 import { main, play, playbook } from 'konverge';
 import { chrony } from 'konverge/roles/chrony';
 

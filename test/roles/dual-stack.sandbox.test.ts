@@ -11,7 +11,8 @@ import { asKonvergeError, type Facts, type HostView, lines, type Step, sh, z } f
 import { listTrustedNetworks } from '../../roles/firewalld/rules.ts';
 import { conflictMatcher } from '../../roles/hostname/hosts-file.ts';
 import { ipv6Service } from '../../roles/ipv6-service/index.ts';
-import { networkPreflight, runningNetworkProbe } from '../../roles/network-preflight/index.ts';
+import { networkPreflight } from '../../roles/network-preflight/index.ts';
+import { runningNetworkProbe } from '../../roles/network-preflight/probe.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import { acceptRouterAdvertisements, advertisementsProbe } from '../../roles/sysctl/router-advertisements.ts';
 import { nodeFindings } from '../../roles/verify/cluster-state.ts';

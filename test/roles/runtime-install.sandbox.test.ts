@@ -1,13 +1,14 @@
 import { describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { sh } from '../../lib/script/sh.ts';
 import { buildkit } from '../../roles/buildkit/index.ts';
 import { cniPlugins } from '../../roles/cni-plugins/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
 import { crictl } from '../../roles/crictl/index.ts';
 import { nerdctl } from '../../roles/nerdctl/index.ts';
-import { runc, runcPath } from '../../roles/runc/index.ts';
+import { runc } from '../../roles/runc/index.ts';
 import { serveArtifact, serveRelease, shellStub, sources } from '../support/release-archive.ts';
 import { runOn } from '../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';

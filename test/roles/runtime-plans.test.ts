@@ -18,7 +18,7 @@ describe.each(['rhel', 'debian'] as const)('on %s', (family) => {
     ['crictl', crictl({ source }), ['takeover crictl', 'archive crictl', 'file /etc/crictl.yaml']],
     ['nerdctl', nerdctl({ source }), ['takeover nerdctl', 'archive nerdctl', 'file /etc/nerdctl/nerdctl.toml']],
     ['disabled nerdctl', nerdctl({ enabled: false }), []],
-    ['buildkit, which is disabled by default', buildkit({ version: '0.12.5' }), []],
+    ['disabled buildkit', buildkit({ version: '0.12.5', enabled: false }), []],
     [
       'buildkit',
       buildkit(buildkitOn),

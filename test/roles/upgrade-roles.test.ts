@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { fakeHosts, type RunResult } from '../../entries/testing.ts';
+import { runcPath } from '../../kube/paths.ts';
 import { nodeVersionsProbe } from '../../kube/upgrade/node-versions.ts';
 import { sh, tasks } from '../../lib/index.ts';
 import { backup } from '../../roles/backup/index.ts';
@@ -9,7 +10,6 @@ import { kubeletUpgrade } from '../../roles/kubelet-upgrade/index.ts';
 import { upgradedKubeletConfig } from '../../roles/kubelet-upgrade/kubelet.ts';
 import { nodeDrained } from '../../roles/node-drained/index.ts';
 import { describeSkippedContainerd, listDrainReasons } from '../../roles/node-drained/reasons.ts';
-import { runcPath } from '../../roles/runc/index.ts';
 import { upgradePreflight } from '../../roles/upgrade-preflight/index.ts';
 import { clusterInput } from '../support/cluster-settings.ts';
 import { debugPod, drainOutput } from '../support/drain-outputs.ts';
@@ -113,9 +113,9 @@ test.each([
 test('pods without a controller block only Nodes that will be drained', async () => {
   const controlPlanes = { mn01: next, mn02: next, mn03: next };
   const drain = drainOutput([debugPod]);
-  const runPreflight = (kubelet: string, evenAlone = false) =>
+  const runPreflight = (kubelet: string, deleteUnmanagedPods = false) =>
     fakeCluster({ controlPlanes, configured: next, kubelet }, { drain }).run(
-      upgradePreflight({ ...clusterInput({ version: next }), containerd: '1.7.2', evenAlone }),
+      upgradePreflight({ ...clusterInput({ version: next }), containerd: '1.7.2', deleteUnmanagedPods }),
       'wn01',
     );
   await expect(runPreflight(old)).rejects.toThrow('default/debug');

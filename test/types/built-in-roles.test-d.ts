@@ -1,10 +1,8 @@
-import type { Role, z } from 'konverge';
-import { containerd, type containerdVars, keepalived, kubeadmInit, runc, type runcVars } from 'konverge/roles';
+import type { z } from 'konverge';
+import { type containerd, keepalived, kubeadmInit, runc } from 'konverge/roles';
 import { expectTypeOf, test } from 'vitest';
 
-test('a role with defaults is still a Role of its exported schema', () => {
-  expectTypeOf(runc).toExtend<Role<typeof runcVars>>();
-  expectTypeOf(containerd).toExtend<Role<typeof containerdVars>>();
+test('the schema of a role gives its complete vars', () => {
   expectTypeOf<z.output<typeof containerd.schema>['version']>().toEqualTypeOf<string>();
   expectTypeOf<Parameters<typeof containerd>[0]>().toHaveProperty('registries');
 });

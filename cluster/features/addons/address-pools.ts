@@ -2,7 +2,6 @@
 
 import { getAtPath, parseNetwork } from '../../../lib/internal.ts';
 import type { Path } from '../../core/problems.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { toList, toText } from '../../core/values.ts';
 import { type AddressRange, parseRange, toNetworks } from './address-range.ts';
 import { type AddonEntry, isAbsent, listAddons } from './entries.ts';
@@ -30,7 +29,7 @@ const readRange = (value: unknown): AddressRange | undefined =>
 
 export function listPools(vars: Vars): readonly Pool[] {
   const options = Object.entries(getPoolsOption(findMetallb(vars)?.settings ?? {}));
-  const objects = listMetallbObjects(builtInVars(vars)).filter(({ object }) => object['kind'] === 'IPAddressPool');
+  const objects = listMetallbObjects(vars).filter(({ object }) => object['kind'] === 'IPAddressPool');
   return [
     ...options.map(([name, texts]) => ({
       name,

@@ -3,7 +3,6 @@
 import { type ZodType, z } from 'zod';
 import type { Port } from '../../../kube/ports.ts';
 import { getOwn, isPlainMap } from '../../../lib/internal.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { type AddonPreset, type AddonVars, type ConfigFields, type PresetInput, resolveVersion } from './preset.ts';
 import { presets } from './presets/index.ts';
 import {
@@ -34,14 +33,14 @@ function findPreset(name: string, settings: AddonSettings): AddonPreset | undefi
 
 /** Lists the add-ons that are not `false`, as written. */
 export const listAddons = (vars: Pick<AddonVars, 'addons'>): readonly AddonEntry[] =>
-  Object.entries(builtInVars(vars).addons ?? {}).flatMap(([name, value]) => {
+  Object.entries(vars.addons ?? {}).flatMap(([name, value]) => {
     if (value === false) return [];
     const settings = value === true ? {} : value;
     return [{ name, settings, preset: findPreset(name, settings) }];
   });
 
 export const toPresetInput = (preset: AddonPreset, settings: AddonSettings, vars: AddonVars): PresetInput => ({
-  vars: builtInVars(vars),
+  vars: vars,
   settings,
   version: resolveVersion(preset, settings, vars),
 });

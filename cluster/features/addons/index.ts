@@ -3,7 +3,6 @@
 import type { HostSet, Step } from '../../../lib/index.ts';
 import { getWaitSeconds } from '../../../roles/verify/internal.ts';
 import { clusterWide, type Feature } from '../../core/feature.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { isControlPlane, isWorker } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { chooseControlPlaneTaint } from '../nodes/index.ts';
@@ -37,7 +36,7 @@ export function addonSteps(
   const controlPlanes = hosts.filter(isControlPlane);
   const vars = controlPlanes[0]?.vars;
   const leftovers = leftoverAddonsStep(isSelected);
-  if (vars === undefined || builtInVars(vars).addons === undefined)
+  if (vars === undefined || vars.addons === undefined)
     return {
       install: [],
       stages: { beforeNetwork: [], beforeNetworkReady: [], afterNetworkReady: [] },

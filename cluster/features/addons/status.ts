@@ -2,7 +2,6 @@ import { type AddonHealth, checkAddon } from '../../../kube/addons/health.ts';
 import { type AddonRecord, addonRecordsProbe } from '../../../kube/addons/record.ts';
 import type { ReadContext } from '../../../lib/index.ts';
 import { formatCount, omitUndefined } from '../../../lib/internal.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { createFinding, type Finding, type Status } from '../../core/status.ts';
 import type { ClusterHost } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -24,7 +23,7 @@ export interface AddonState {
 
 /** Whether the vars can install add-ons. All network plugins but these are installed as one. */
 export const usesAddons = (vars: ClusterVars): boolean =>
-  builtInVars(vars).addons !== undefined || !['calico', 'manifest', 'none'].includes(vars.network.plugin);
+  vars.addons !== undefined || !['calico', 'manifest', 'none'].includes(vars.network.plugin);
 
 const isNetworkPlugin = ({ entry, record }: AddonState): boolean => entry === undefined && record?.listed !== true;
 

@@ -89,11 +89,9 @@ export const checkIssuerCAs = ({ security, versions }: ClusterVars): readonly Pr
 
 /** Only notes, because curl and the package managers use OpenSSL or GnuTLS. */
 export const checkTrustedCAs = (vars: ClusterVars): readonly Problem[] =>
-  (['trustedCAs', 'authorities'] as const).flatMap((name) =>
-    readPemBlocks(splitCertificates(vars[name] ?? '').join('')).flatMap(({ der }, i) => {
-      const defects = [...findParseDefects(der), ...findIssuerDefects(der)];
-      const defect = defects.find((found) => mayReject(found, vars.versions.kubernetes));
-      const message = `certificate ${i + 1} ${defect?.reason}, so containerd and Kubernetes may not trust it`;
-      return at([name], defect && note(message, `if a registry or webhook depends on it, ${reissue}`));
-    }),
-  );
+  readPemBlocks(splitCertificates(vars.trustedCAs ?? '').join('')).flatMap(({ der }, i) => {
+    const defects = [...findParseDefects(der), ...findIssuerDefects(der)];
+    const defect = defects.find((found) => mayReject(found, vars.versions.kubernetes));
+    const message = `certificate ${i + 1} ${defect?.reason}, so containerd and Kubernetes may not trust it`;
+    return at(['trustedCAs'], defect && note(message, `if a registry or webhook depends on it, ${reissue}`));
+  });

@@ -1,12 +1,11 @@
 import { suppliedAuthorities } from '../../../kube/certificates/authorities.ts';
 import { certificatesSettings, defaultRenewalDays, renewalSchedule } from '../../../kube/certificates/vars.ts';
 import { clusterShape } from '../../../kube/kubeadm/settings.ts';
-import { extensible } from '../../core/fields.ts';
 
 const { days } = certificatesSettings.shape;
 
-export const certificates = extensible(
-  certificatesSettings.extend({
+export const certificates = certificatesSettings
+  .extend({
     days: days
       .unwrap()
       .optional()
@@ -15,6 +14,6 @@ export const certificates = extensible(
     caValidityDays: clusterShape.caValidityDays,
     authorities: suppliedAuthorities,
     schedule: renewalSchedule,
-  }),
-  (object) => object.transform((input) => ({ ...input, days: input.days ?? defaultRenewalDays(input.validityDays) })),
-).prefault({});
+  })
+  .transform((input) => ({ ...input, days: input.days ?? defaultRenewalDays(input.validityDays) }))
+  .prefault({});

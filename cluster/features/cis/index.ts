@@ -3,7 +3,6 @@ import { cisFiles } from '../../../roles/cis-files/index.ts';
 import { kubeletServing } from '../../../roles/kubelet-serving/index.ts';
 import { anywhere, type ClusterCheck, checkEach, type Feature } from '../../core/feature.ts';
 import { at, error } from '../../core/problems.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { type ClusterHost, type GroupLookup, isControlPlane, isNode, listNodes } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { describeServingNode, usesServerTlsBootstrap } from '../kubeadm/kubelet.ts';
@@ -50,7 +49,7 @@ const checkCis: ClusterCheck = (hosts) => {
  * the serving certificate of a node that lacks one, as after a join with `--limit`. Without the profile, there is no play.
  */
 export function cisPlays(group: GroupLookup): readonly Play<ClusterVars>[] {
-  const hosts = listNodes(group).filter(({ vars }) => builtInVars(vars).security?.profile === 'cis');
+  const hosts = listNodes(group).filter(({ vars }) => vars.security?.profile === 'cis');
   if (hosts.length === 0) return [];
   const ownCertificate = (host: ClusterHost) => ({
     apiPort: host.vars.cluster.apiPort,

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { badInput, type ReadContext } from '../../../lib/index.ts';
 import { getOwn, groupBy } from '../../../lib/internal.ts';
-import { builtInVars } from '../../core/settings.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { type Control, unverified, type Verdict } from './controls/control.ts';
 import { apiServerControls, controlPlaneControls } from './controls/control-plane.ts';
@@ -109,7 +108,7 @@ function buildReport(inspections: readonly Inspection[], at: Date): CisReport {
 function assess({ id, test }: Control, inspection: Inspection): Verdict {
   if ('error' in inspection) return unverified('the host could not be inspected');
   const verdict = test(inspection.facts);
-  const exception = getOwn(builtInVars(inspection.host.vars).security?.cisExceptions ?? {}, id);
+  const exception = getOwn(inspection.host.vars.security?.cisExceptions ?? {}, id);
   const isCovered = exception !== undefined && verdict.status === 'fail' && verdict.unverified === undefined;
   return isCovered ? { ...verdict, exception } : verdict;
 }

@@ -1,9 +1,9 @@
 import { nodeEndpointProbe } from '../../../kube/endpoint/state.ts';
 import { type HostView, hostSet, type Play, play, type Step, tasks, type z } from '../../../lib/index.ts';
 import { endpointChange } from '../../../roles/endpoint-change/index.ts';
-import { firewalld, type firewalldVars } from '../../../roles/firewalld/index.ts';
+import { firewalld } from '../../../roles/firewalld/index.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
-import { hostname, type hostnameVars } from '../../../roles/hostname/index.ts';
+import { hostname } from '../../../roles/hostname/index.ts';
 import { keepalived } from '../../../roles/keepalived/index.ts';
 import { localHaproxy } from '../../../roles/local-haproxy/index.ts';
 import { type ClusterHost, type GroupLookup, isControlPlane, listNodes } from '../../core/topology.ts';
@@ -50,8 +50,8 @@ export function endpointPlays(group: GroupLookup, vars: ChangeVars): readonly Pl
 
 /** The builders of `roleVars` that these steps use. */
 export interface ChangeVars {
-  readonly hostname: (host: ClusterHost) => z.input<typeof hostnameVars>;
-  readonly firewalld: (host: ClusterHost) => z.input<typeof firewalldVars>;
+  readonly hostname: (host: ClusterHost) => z.input<typeof hostname.schema>;
+  readonly firewalld: (host: ClusterHost) => z.input<typeof firewalld.schema>;
 }
 
 const isNamed = ({ vars }: ClusterHost): boolean => hasEndpointName(vars.cluster);

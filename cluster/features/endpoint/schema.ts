@@ -2,7 +2,6 @@ import { isIPv4 } from 'node:net';
 import { z } from 'zod';
 import type { EndpointMode } from '../../../kube/kubeadm/settings.ts';
 import { fields } from '../../../lib/index.ts';
-import { extensible } from '../../core/fields.ts';
 
 /** An empty string removes the value of an earlier vars file. */
 const none = z.literal('');
@@ -10,8 +9,8 @@ const none = z.literal('');
 const defaultPort = (vip: string): number => (vip === '' ? 6443 : 8443);
 
 /** How nodes reach the API. Only this feature interprets these values. */
-export const endpoint = extensible(
-  z.strictObject({
+export const endpoint = z
+  .strictObject({
     vip: fields.address
       .or(none)
       .default('')
@@ -30,13 +29,10 @@ export const endpoint = extensible(
       .describe(
         'name of the endpoint in /etc/hosts, certificates and kubeconfigs; default: vip, host, or k8s-api.internal without them',
       ),
-  }),
-  (object) =>
-    object
-      .transform((settings) => ({ ...settings, port: settings.port ?? defaultPort(settings.vip) }))
-      .prefault({})
-      .describe('how nodes reach the API: a virtual IP, an external load balancer, or haproxy on every node'),
-);
+  })
+  .transform((settings) => ({ ...settings, port: settings.port ?? defaultPort(settings.vip) }))
+  .prefault({})
+  .describe('how nodes reach the API: a virtual IP, an external load balancer, or haproxy on every node');
 
 export interface Cluster {
   readonly endpoint: z.output<typeof endpoint>;

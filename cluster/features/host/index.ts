@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { omitUndefined } from '../../../lib/internal.ts';
-import { allHosts, anywhere, type Feature, onEachHost, unless } from '../../core/feature.ts';
+import { anywhere, type Feature, onEachHost } from '../../core/feature.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import { note } from '../../core/problems.ts';
 import { each, matching, type Rule, resolvableName } from '../../core/rules.ts';
@@ -14,7 +14,6 @@ import {
   usesDualStack,
 } from '../../core/topology.ts';
 import { toText } from '../../core/values.ts';
-import type { ClusterVars } from '../../vars.ts';
 import { getPluginNeeds } from '../network/schema.ts';
 import { buildPackageProxy, directOption } from '../proxy.ts';
 import { checkSysctls, checkSysctlValues } from './checks.ts';
@@ -24,15 +23,9 @@ import { buildKernelConfig, getRequirements } from './requirements.ts';
 export const hashCertificates = (pem: string | undefined): string | undefined =>
   pem === undefined ? undefined : createHash('sha256').update(pem).digest('hex');
 
-export const getTrustedCAs = (vars: ClusterVars): string | undefined => vars.trustedCAs ?? vars.authorities;
-
-const proxyAndCa = ({ vars }: ClusterHost) => ({ proxy: buildPackageProxy(vars), trustedCAs: getTrustedCAs(vars) });
-
 /** Returns the vars builders of the roles that configure the operating system. */
 export const hostRoleVars = ({ first }: ClusterMembers) => ({
-  proxyAndCa,
-  /** @deprecated Use `proxyAndCa`. */
-  wayOut: proxyAndCa,
+  proxyAndCa: ({ vars }: ClusterHost) => ({ proxy: buildPackageProxy(vars), trustedCAs: vars.trustedCAs }),
   packageRepos: (host: ClusterHost) => ({
     ...resolveMirror(host.vars).packageMirror,
     ...(servesBundle(host) ? bundledArchives : directOption(host.vars, resolveMirror(host.vars).packageMirror.rocky)),
@@ -62,13 +55,10 @@ const packageName: Rule = (value) =>
     : matching(/^[A-Za-z0-9][\w+.-]*$/, 'a package name', 'write one name per item, without a version')(value);
 
 export const hostFeature: Feature = {
-  effects: {
-    ...each('proxy trustedCAs packages takeOver timezone chrony kernelModules sysctl networkManager selinux', anywhere),
-    authorities: {
-      scope: allHosts,
-      unused: unless(({ trustedCAs }) => trustedCAs === undefined, 'when trustedCAs is set', 'move it to trustedCAs'),
-    },
-  },
+  effects: each(
+    'proxy trustedCAs packages takeOver timezone chrony kernelModules sysctl networkManager selinux',
+    anywhere,
+  ),
   rules: { ...each('chrony.servers chrony.pools', resolvableName), 'packages.extra': packageName },
   checks: [checkSysctls],
   generalChecks: [onEachHost(checkSysctlValues)],

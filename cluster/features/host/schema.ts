@@ -3,37 +3,30 @@ import { suggestPkcs7Conversion } from '../../../kube/certificates/pem.ts';
 import { encryptable } from '../../../kube/downloads/encryptable.ts';
 import { proxyException } from '../../../kube/host/proxy.ts';
 import { fields } from '../../../lib/index.ts';
-import { chronySettings } from '../../../roles/chrony/index.ts';
-import { hasSources, timezoneVar } from '../../../roles/chrony/internal.ts';
+import { chronySettings, hasSources, timezoneVar } from '../../../roles/chrony/internal.ts';
 import { kernelModules } from '../../../roles/sysctl/internal.ts';
-import { extensible, findPemProblem } from '../../core/fields.ts';
+import { findPemProblem } from '../../core/fields.ts';
 
 const defaultPool = 'pool.ntp.org';
 const { servers, pools } = chronySettings.shape;
 
-/** Loose, so that it keeps the keys that a project adds with `extend`. */
-const withDefaults: z.ZodType<z.output<typeof chronySettings>, z.input<typeof chronySettings>> = chronySettings.loose();
-
 /** The role's settings, with a public pool if the operator names no source. */
-export const chrony = extensible(
-  z.strictObject({
+export const chrony = z
+  .strictObject({
     ...chronySettings.shape,
     servers: servers.unwrap().optional().describe('NTP servers'),
     pools: pools
       .unwrap()
       .optional()
       .describe(`NTP pools; default: ${defaultPool}, unless servers or keepSources is set`),
-  }),
-  (object) =>
-    object
-      .transform((input): z.input<typeof chronySettings> => {
-        const isListed = input.servers !== undefined || input.pools !== undefined;
-        const hasSource = isListed || input.keepSources === true || hasSources({ ...input, servers: [], pools: [] });
-        return hasSource ? input : { ...input, pools: [defaultPool] };
-      })
-      .pipe(withDefaults)
-      .prefault({}),
-);
+  })
+  .transform((input): z.input<typeof chronySettings> => {
+    const isListed = input.servers !== undefined || input.pools !== undefined;
+    const hasSource = isListed || input.keepSources === true || hasSources({ ...input, servers: [], pools: [] });
+    return hasSource ? input : { ...input, pools: [defaultPool] };
+  })
+  .pipe(chronySettings)
+  .prefault({});
 
 export const timezone = timezoneVar.default('UTC').describe('time zone of the hosts, or unchanged');
 

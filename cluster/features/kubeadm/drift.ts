@@ -8,7 +8,6 @@ import { clusterShape } from '../../../kube/kubeadm/settings.ts';
 import { defineRole, type Step } from '../../../lib/index.ts';
 import { controlPlaneRepair } from '../../../roles/control-plane-config/internal.ts';
 import { corednsSettings, corefileEditorProbe } from '../../../roles/coredns/internal.ts';
-import { builtInVars } from '../../core/settings.ts';
 import type { ClusterHost } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import type { KubeadmBuilder } from './index.ts';
@@ -47,7 +46,7 @@ export interface DriftSteps {
 export function driftSteps({ kubeadmJoin: kubeadm }: { readonly kubeadmJoin: KubeadmBuilder }): DriftSteps {
   const objects = kubeadmObjects.for((host: ClusterHost) => ({
     ...kubeadm(host),
-    coredns: builtInVars(host.vars).coredns,
+    coredns: host.vars.coredns,
   }));
   return {
     files: kubeadmFiles.for(kubeadm),

@@ -18,7 +18,6 @@ import { asNote, each, imageTag, matching } from '../../core/rules.ts';
 import {
   buildAdmissionVars,
   buildWorkloadVars,
-  builtInVars,
   conntrackMax,
   findSysctl,
   undoDroppedVars,
@@ -100,8 +99,8 @@ const buildOptionalKubeadmVars = (vars: ClusterVars) =>
     pods: vars.kubeadm.pods,
     repairDrift: vars.kubeadm.repairDrift,
     staticPods: getStaticPods(vars),
-    corednsResources: builtInVars(vars).coredns?.resources,
-    corednsOnePerNode: builtInVars(vars).coredns?.onePerNode,
+    corednsResources: vars.coredns?.resources,
+    corednsOnePerNode: vars.coredns?.onePerNode,
     skipKubeProxy: usesKubeProxy(vars) ? undefined : true,
     certificateValidityDays: vars.certificates.validityDays,
     caValidityDays: vars.certificates.caValidityDays,
@@ -142,7 +141,7 @@ export function kubeadmRoleVars({ etcd, nodes, hasWorkers }: ClusterMembers) {
     kubeadmJoin: kubeadm,
     controlPlaneConfig: (host: ClusterHost) => ({
       ...withAuthorities(host),
-      ...(builtInVars(host.vars).security?.encryption === false && { decrypts: true }),
+      ...(host.vars.security?.encryption === false && { decrypts: true }),
     }),
     kubeProxyConfig: ({ vars }: ClusterHost) => ({
       kubeProxy: buildKubeProxyConfig(vars),

@@ -3,7 +3,7 @@ import { shareReads } from '../../../kube/api/shared-reads.ts';
 import { actingNode } from '../../../kube/control-plane/nodes.ts';
 import { pluginAddonPrefix } from '../../../kube/network/running-plugin.ts';
 import type { Context } from '../../../lib/index.ts';
-import { type PluginChoice, pluginName } from '../../core/settings.ts';
+import { type PluginChoice } from '../../core/settings.ts';
 import type { SourceVars } from '../../core/sources.ts';
 import { addonVersions } from '../addons/effective-version.ts';
 import { ciliumPreset } from './plugins/cilium.ts';
@@ -23,7 +23,7 @@ const hasNetwork = (vars: SourceVars): vars is NetworkVars & PluginChoice => 'ne
 /** Returns the vars with the version that the step of such a plugin installs in an upgrade. */
 export async function resolvePluginVersion<V extends SourceVars>(context: Context, vars: V): Promise<V> {
   if (!hasNetwork(vars)) return vars;
-  const entry = pluginPresets.find(({ plugin }) => plugin === pluginName(vars));
+  const entry = pluginPresets.find(({ plugin }) => plugin === vars.network.plugin);
   const settings = entry && vars.network[entry.section];
   if (entry === undefined || settings?.version !== undefined) return vars;
   const via = await actingNode(context, 'controlPlane', { healthyOn: vars.cluster.apiPort, assumeHealthy: true });

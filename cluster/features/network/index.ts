@@ -16,7 +16,7 @@ import {
 } from '../../core/feature.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { cidr, listOf, matching, portRange, type Rule } from '../../core/rules.ts';
-import { allocatesNodeRanges, findSysctl, kubeProxyMode, pluginName, usesKubeProxy } from '../../core/settings.ts';
+import { allocatesNodeRanges, findSysctl, kubeProxyMode, usesKubeProxy } from '../../core/settings.ts';
 import { type ClusterHost, getClusterVars, isNode, usesDualStack } from '../../core/topology.ts';
 import { parseBoolean, parseInteger, toText } from '../../core/values.ts';
 import type { ClusterVars } from '../../vars.ts';
@@ -115,7 +115,7 @@ const plainLimit = 50;
 const checkCalico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
   const vars = getClusterVars(hosts);
-  if (vars === undefined || pluginName(vars) !== 'calico') return [];
+  if (vars === undefined || vars.network.plugin !== 'calico') return [];
   const { variant, typhaReplicas } = vars.calico;
   const problems: Problem[] = [];
   if (variant === 'typha' && typhaReplicas > Math.max(hosts.length, defaultTyphaReplicas)) {
@@ -144,14 +144,14 @@ const autodetection: Rule = (value) =>
 const checkManifest = (vars: ClusterVars): readonly Problem[] =>
   at(
     ['network', 'manifest', 'sha256'],
-    pluginName(vars) === 'manifest' &&
+    vars.network.plugin === 'manifest' &&
       vars.network.manifest?.file !== undefined &&
       vars.network.manifest.sha256 !== undefined &&
       note('has no effect with file: only a download is verified', 'remove it'),
   );
 
 const withPlugin = (name: string): Condition =>
-  unless((vars) => pluginName(vars) === name, `unless network.plugin is ${name}`, 'remove it');
+  unless((vars) => vars.network.plugin === name, `unless network.plugin is ${name}`, 'remove it');
 const withTypha = unless(({ calico }) => calico.variant === 'typha', 'with calico.variant: plain', 'remove it');
 const withCalico: Effect = { ...clusterWide, unused: withPlugin('calico') };
 
@@ -178,7 +178,7 @@ const checkTyphaLoad: ClusterCheck = (hosts) =>
   checkEach(hosts, (vars) => {
     const { variant, typhaReplicas } = vars.calico;
     const recommended = hosts.length > 50 ? Math.max(3, Math.ceil(hosts.length / 200)) : 1;
-    if (pluginName(vars) !== 'calico' || variant !== 'typha' || typhaReplicas >= recommended) return [];
+    if (vars.network.plugin !== 'calico' || variant !== 'typha' || typhaReplicas >= recommended) return [];
     const message = `${typhaReplicas} Typha replicas for ${formatCount(hosts.length, 'host')} are overloaded when one fails`;
     return at(['calico', 'typhaReplicas'], note(message, 'use at least 3 replicas, and one per 200 hosts'));
   });
@@ -193,7 +193,6 @@ export const networkFeature: Feature = {
     ...Object.fromEntries(pluginEffects),
     ...versionEffect('calico', withCalico),
     calico: withCalico,
-    'calico.enabled': clusterWide,
     'calico.typhaReplicas': { ...withCalico, unused: (vars) => withPlugin('calico')(vars) ?? withTypha(vars) },
     'calico.timeout': { scope: controlPlanes, unused: withPlugin('calico') },
   },

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { HostView, Step } from '../../../lib/index.ts';
-import { type PluginChoice, pluginName } from '../../core/settings.ts';
+import { type PluginChoice } from '../../core/settings.ts';
 import type { NetworkPlugin, PluginNeeds, PluginVars } from './plugin.ts';
 import { type Calico, calico } from './plugins/calico.ts';
 import { chart, chartSettings } from './plugins/chart.ts';
@@ -31,7 +31,7 @@ type AnyPlugin = NetworkPlugin<string, NetworkVars>;
 const plugins = [calico, manifest, none, cilium, flannel, kubeRouter, chart] as const;
 
 export const networkPlugin = (vars: PluginChoice): AnyPlugin =>
-  plugins.find(({ name }) => name === pluginName(vars)) ?? none;
+  plugins.find(({ name }) => name === vars.network.plugin) ?? none;
 
 export const getPluginNeeds = (vars: NetworkVars & PluginChoice): PluginNeeds =>
   networkPlugin(vars).needs?.(vars) ?? {};

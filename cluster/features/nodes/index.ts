@@ -7,7 +7,6 @@ import { type ClusterCheck, checkEach, type Feature, perNode } from '../../core/
 import { labelKey, labelValue } from '../../core/labels.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { firstProblem, satisfying } from '../../core/rules.ts';
-import { builtInVars } from '../../core/settings.ts';
 import {
   type ClusterHost,
   isControlPlane,
@@ -34,7 +33,7 @@ const splitTaints = (key: string, texts: string | readonly string[] | null) =>
 
 /** Returns the taints of `node.taints` that have a valid effect; `checkNodeMetadata` refuses the others. */
 const listTaints = (vars: NodeVars): Taint[] =>
-  Object.entries(builtInVars(vars).node?.taints ?? {})
+  Object.entries(vars.node?.taints ?? {})
     .flatMap(([key, texts]) => splitTaints(key, texts))
     .flatMap((taint) => clusterShape.taints.unwrap().element.safeParse(taint).data ?? []);
 
@@ -66,7 +65,7 @@ export function registrationTaints(host: ClusterHost, hasWorkers: boolean): { ta
 }
 
 export function describeNode(host: ClusterHost, hasWorkers: boolean): DesiredNode {
-  const { node } = builtInVars(host.vars);
+  const { node } = host.vars;
   const choice = isControlPlane(host) ? chooseControlPlaneTaint(host, hasWorkers) : undefined;
   return {
     name: host.name,

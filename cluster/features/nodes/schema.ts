@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { kubeadmSettings } from '../../../kube/kubeadm/settings.ts';
-import { extensible, isWritten, withWrittenKeys } from '../../core/fields.ts';
+import { isWritten, withWrittenKeys } from '../../core/fields.ts';
 
 /** `null` drops an entry that a host would inherit from all.yaml or a group. */
 const mapOf = <S extends z.ZodType>(value: S) => z.record(z.string(), value.nullable()).optional();
@@ -19,18 +19,17 @@ export const node = z
 export const hasExplicitTaint = (settings: z.output<typeof kubeadmSettings>): boolean =>
   isWritten(settings, 'taintControlPlanes') === true;
 
-export const kubeadm = extensible(
-  kubeadmSettings.extend({
+export const kubeadm = kubeadmSettings
+  .extend({
     taintControlPlanes: kubeadmSettings.shape.taintControlPlanes
       .unwrap()
       .optional()
       .describe(
         'false lets control-plane nodes run your pods; default: a new control-plane node is tainted if there are workers',
       ),
-  }),
-  (object) =>
-    object.transform(
-      (input): z.output<typeof kubeadmSettings> =>
-        withWrittenKeys({ ...input, taintControlPlanes: input.taintControlPlanes ?? true }, input),
-    ),
-).prefault({});
+  })
+  .transform(
+    (input): z.output<typeof kubeadmSettings> =>
+      withWrittenKeys({ ...input, taintControlPlanes: input.taintControlPlanes ?? true }, input),
+  )
+  .prefault({});

@@ -11,7 +11,6 @@ import {
 } from '../../../kube/kubeadm/component-files.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { isPlainMap } from '../../../lib/internal.ts';
-import { builtInVars } from '../../core/settings.ts';
 import type { Flags } from '../../core/values.ts';
 import { kubeletFields } from '../addons/entries.ts';
 import type { AddonVars, ConfigFields } from '../addons/preset.ts';
@@ -35,8 +34,7 @@ export interface Source {
 }
 
 /** Lists the features that are set, followed by the operator's own files. */
-export function listSources(given: SecurityVars): readonly Source[] {
-  const vars = builtInVars(given);
+export function listSources(vars: SecurityVars): readonly Source[] {
   const context = { vars, profile: vars.security?.profile };
   function source<Setting>(
     name: string,
@@ -68,7 +66,7 @@ interface Components {
 const componentsByVars = new WeakMap<SecurityVars, Components>();
 
 function getComponents(vars: SecurityVars): Components {
-  const components = componentsByVars.get(vars) ?? buildComponents(builtInVars(vars));
+  const components = componentsByVars.get(vars) ?? buildComponents(vars);
   componentsByVars.set(vars, components);
   return components;
 }

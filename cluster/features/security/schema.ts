@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { componentFileName, fileContent } from '../../../kube/kubeadm/component-files.ts';
 import { fields, isSecret, secret } from '../../../lib/index.ts';
-import { builtInVars } from '../../core/settings.ts';
 import { auditSetting } from './audit.ts';
 import { oidcSetting } from './oidc.ts';
 import { podSecuritySetting } from './pod-security.ts';
@@ -30,7 +29,7 @@ export function getSecuritySetting<Name extends 'encryption' | 'audit' | 'podSec
   vars: { readonly security?: Security | undefined },
   name: Name,
 ): Security[Name] | true | undefined {
-  const settings = builtInVars(vars).security;
+  const settings = vars.security;
   return settings?.[name] ?? (settings?.profile === undefined ? undefined : true);
 }
 

@@ -1,6 +1,5 @@
 import { z } from 'zod';
 import { componentFileName, type FileContents, fileContent } from '../../../kube/kubeadm/component-files.ts';
-import { builtInVars } from '../../core/settings.ts';
 
 export const staticPods = z
   .record(componentFileName, fileContent.nullable())
@@ -9,7 +8,7 @@ export const staticPods = z
 
 /** Returns the manifests of a host, or undefined if it has none. */
 export function getStaticPods(vars: { readonly staticPods?: z.output<typeof staticPods> }): FileContents | undefined {
-  const entries = Object.entries(builtInVars(vars).staticPods ?? {}).flatMap(([name, content]) =>
+  const entries = Object.entries(vars.staticPods ?? {}).flatMap(([name, content]) =>
     content === null ? [] : [[name, content] as const],
   );
   return entries.length === 0 ? undefined : Object.fromEntries(entries);

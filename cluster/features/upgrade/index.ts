@@ -26,7 +26,7 @@ import {
 import { getKubeletSettings } from '../../core/kubelet-settings.ts';
 import { error } from '../../core/problems.ts';
 import { each } from '../../core/rules.ts';
-import { buildAdmissionVars, buildWorkloadVars, builtInVars, pluginName } from '../../core/settings.ts';
+import { buildAdmissionVars, buildWorkloadVars } from '../../core/settings.ts';
 import { artifactSources } from '../../core/sources.ts';
 import { type ClusterHost, isNode, isWorker, usesExternalEtcd } from '../../core/topology.ts';
 import { parseBoolean } from '../../core/values.ts';
@@ -39,11 +39,11 @@ import { effectiveKubeadm } from '../security/components.ts';
 /** Returns the versions, other than those of Kubernetes and containerd, that upgrade-preflight checks. */
 export const upgradeTargets = ({ vars }: ClusterHost) => ({
   etcdVersion: vars.versions.etcd,
-  calico: pluginName(vars) === 'calico' ? vars.versions.calico : undefined,
+  calico: vars.network.plugin === 'calico' ? vars.versions.calico : undefined,
   // `keepNewer` sets it if it has chosen that version.
   ...('refuseCalicoDowngrade' in vars && { refuseCalicoDowngrade: true }),
   // `site` may keep an older version, so the checks that both playbooks share do not compare the default.
-  ...(pluginName(vars) === 'cilium' && { cilium: getCiliumVersion(vars) }),
+  ...(vars.network.plugin === 'cilium' && { cilium: getCiliumVersion(vars) }),
 });
 
 /** Takes external etcd through the release that `versions.etcd` requires first. Run it with `serial: 1`. */
@@ -58,7 +58,7 @@ export const etcdIntermediateStep: Step<ClusterVars> = etcdIntermediate
   .tagged('etcd');
 
 const getLabel = ({ vars }: ClusterHost, key: string): string | undefined =>
-  getOwn(builtInVars(vars).node?.labels ?? {}, key) ?? undefined;
+  getOwn(vars.node?.labels ?? {}, key) ?? undefined;
 
 const toOptions = (batch: number | string): PlayOptions => ({
   serial: typeof batch === 'number' ? batch : `${Number.parseInt(batch, 10)}%`,
@@ -122,7 +122,7 @@ const checkBatchLabel = (hosts: readonly ClusterHost[]): readonly Problem[] =>
 function buildOsPatchVars(host: ClusterHost, workers: readonly ClusterHost[]) {
   const { vars } = host;
   const { seconds, ...drain } = buildDrainVars(host, workers);
-  const { rebootOnce, ...settings } = builtInVars(vars).patch ?? patchSettings.parse({});
+  const { rebootOnce, ...settings } = vars.patch ?? patchSettings.parse({});
   return {
     ...settings,
     rebootOnce,
@@ -135,7 +135,7 @@ function buildOsPatchVars(host: ClusterHost, workers: readonly ClusterHost[]) {
 
 const buildDrainVars = ({ name, vars }: ClusterHost, workers: readonly ClusterHost[]) => ({
   seconds: vars.drain.seconds,
-  deleteUnmanagedPods: vars.drain.deleteUnmanagedPods || vars.drain.evenAlone,
+  deleteUnmanagedPods: vars.drain.deleteUnmanagedPods,
   ...buildWorkloadVars(vars),
   ...omitUndefined({
     batchNodes: findLabelBatches(workers).get(name),

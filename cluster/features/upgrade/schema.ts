@@ -3,7 +3,7 @@ import { ignoreAdmissionErrors } from '../../../kube/api/admission.ts';
 import { useMaxUnavailable, workloadSeconds } from '../../../kube/drain/options.ts';
 import { fields } from '../../../lib/index.ts';
 import { minorVersion } from '../../../lib/internal.ts';
-import { drainSettings } from '../../../roles/node-drained/index.ts';
+import { drainSettings } from '../../../roles/node-drained/internal.ts';
 import { versionFields } from '../../core/versions.ts';
 
 const entry = z.union([versionFields.shape.kubernetes, versionFields]);

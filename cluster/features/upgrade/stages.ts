@@ -23,7 +23,6 @@ import {
   storedConfigProbe,
 } from '../../../roles/upgrade-preflight/internal.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
-import { pluginName } from '../../core/settings.ts';
 import { type ClusterHost, getApiServer, isControlPlane, isEtcdMember, isWorker } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { toVersions } from './schema.ts';
@@ -161,7 +160,7 @@ function describeVersions(vars: ClusterVars): string {
     `Kubernetes ${versions.kubernetes}`,
     `etcd ${cluster.etcd === 'external' ? versions.etcd : stackedEtcdVersion(stacked)}`,
     `containerd ${versions.containerd}`,
-    ...(pluginName(vars) === 'calico' ? [`Calico ${versions.calico}`] : []),
+    ...(vars.network.plugin === 'calico' ? [`Calico ${versions.calico}`] : []),
   ].join(', ');
 }
 

@@ -2,11 +2,12 @@
 
 import { posix } from 'node:path';
 import { restoredCgroups } from '../../../kube/containerd/cgroups.ts';
+import { runcPath } from '../../../kube/paths.ts';
 import type { Resource } from '../../../lib/index.ts';
 import { command, sh } from '../../../lib/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
 import { listDrainReasons } from '../../../roles/node-drained/internal.ts';
-import { runc, runcPath } from '../../../roles/runc/index.ts';
+import { runc } from '../../../roles/runc/index.ts';
 import { readVersion, runtimeConfig, selectRuntimePackages } from '../read/survey.ts';
 import { type Conversion, keptAside, previewed, restoreOnFailure } from './steps.ts';
 

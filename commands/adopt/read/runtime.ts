@@ -16,7 +16,7 @@ import {
   tryParseToml,
   validateRegistries,
 } from '../../../roles/containerd/internal.ts';
-import { crictlSettings } from '../../../roles/crictl/index.ts';
+import { crictlSettings } from '../../../roles/crictl/internal.ts';
 import { type Found, onlyIf, required, suggested, unmanaged, unsupported } from '../findings.ts';
 import { kubespray } from '../kubespray.ts';
 import { listRuntimeFiles, noteHostFiles, onlyOnThisHost } from './host-files.ts';

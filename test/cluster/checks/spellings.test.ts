@@ -209,7 +209,7 @@ test.each<[string, object]>([
   [kubelet('fail-cgroupv1: "0"'), { upgrade: { kubelet: { failCgroupV1: false } } }],
   [kubelet('fail-swap-on: F'), { preflight: { keepsSwap: true } }],
   [api('service-node-port-range: 30000+99'), { firewall: { ports: port('30000-30099/tcp') } }],
-  ['calico: { enabled: false }', { preflight: { requirements: { calico: undefined } } }],
+  ['network: { plugin: none }', { preflight: { requirements: { calico: undefined } } }],
   ['containerd: { extra: "# snapshotter = \'zfs\'" }', { preflight: { requirements: { overlayfs: true } } }],
   ["containerd: { extra: \"a = { 'snapshotter' = 'zfs' }\" }", { preflight: { requirements: { overlayfs: false } } }],
   [

@@ -171,9 +171,9 @@ export const varsCases: readonly InvalidCase[] = [
     `group_vars/all.yaml:${appendedLine}:1  mirror.releases: is missing`,
   ],
   [
-    'authorities without a certificate',
-    appendVars('authorities: company-ca.crt\n'),
-    `group_vars/all.yaml:${appendedLine}:1  authorities: contains no certificate`,
+    'trustedCAs without a certificate',
+    appendVars('trustedCAs: company-ca.crt\n'),
+    `group_vars/all.yaml:${appendedLine}:1  trustedCAs: contains no certificate`,
     'fix: paste the CA certificate in PEM format',
   ],
   [

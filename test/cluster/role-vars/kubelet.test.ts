@@ -4,7 +4,7 @@ import { roleVars } from '../../../cluster/role-vars.ts';
 import { buildInitConfig, buildJoinConfig } from '../../../kube/kubeadm/config.ts';
 import { patchesDir } from '../../../kube/kubeadm/patches.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
-import { kubeadmJoinVars } from '../../../roles/kubeadm-join/index.ts';
+import { kubeadmJoinVars } from '../../../roles/kubeadm-join/vars.ts';
 import { baseVars, fiveHosts, type InventoryFixture, loadFixture } from '../../support/inventory.ts';
 
 async function load(fixture: InventoryFixture) {

@@ -1,9 +1,9 @@
 import { isDeepStrictEqual } from 'node:util';
 import { expect, test } from 'vitest';
 import { clusterVars } from '../../../cluster/vars.ts';
-import { clusterOf } from '../../../compat/cluster-of.ts';
 import { assumedFacts, runOffline } from '../../../lib/engine/offline.ts';
 import { keysAt, memoize } from '../../../lib/internal.ts';
+import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import { isValidAt } from '../../../lib/inventory/schema-paths.ts';
 import { site } from '../../../playbooks/site.ts';
@@ -38,7 +38,7 @@ const prepareSite = memoize(async (vars: Vars) => {
     hosts: { mn01: { address: '192.168.10.11' }, wn01: { address: '192.168.10.12' } },
     groups: { controlPlane: ['mn01'], workers: ['wn01'], etcd: ['mn01'] },
   });
-  return site.build(clusterOf(loaded, site.optional)).flatMap(({ hosts, steps }) =>
+  return site.build(createCluster(loaded, site.optional)).flatMap(({ hosts, steps }) =>
     hosts.flatMap((host) =>
       steps
         .filter((step) => step.isFor?.(host) ?? true)

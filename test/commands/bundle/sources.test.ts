@@ -6,7 +6,7 @@ import type { ClusterVars } from '../../../cluster/vars.ts';
 import { bundleSources } from '../../../commands/bundle/sources.ts';
 import { collectNeeds } from '../../../lib/engine/needs.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
-import { mirrors } from '../../../playbooks/mirror.ts';
+import { mirrorPlaybook } from '../../../playbooks/mirror.ts';
 import { site } from '../../../playbooks/site.ts';
 import { loadFixture } from '../../support/inventory.ts';
 
@@ -111,7 +111,7 @@ describe('bundleSources', () => {
     const current = await loadFixture();
     const sources = bundleSources(current.hosts, {});
     const { hosts, groups, folder } = await withVars(`${sources.override.replace('=', ': ')}\n`);
-    const plays = [mirrors, site].flatMap((playbook) =>
+    const plays = [mirrorPlaybook, site].flatMap((playbook) =>
       playbook.build(createCluster({ hosts, groups, folder }, ['etcd'])),
     );
     const needs = await collectNeeds(plays, hosts, { family, arch });

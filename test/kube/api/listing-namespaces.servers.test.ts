@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { dnsSpread } from '../../../kube/api/dns-spread.ts';
 import { jsonpathRows, readRows, withSharedListing } from '../../../kube/api/listing.ts';
-import { drainPreviewProbe } from '../../../kube/drain/state.ts';
 import { runBatched } from '../../../lib/connection/host-session.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { clusterStateProbe } from '../../../roles/verify/cluster-state.ts';
@@ -51,7 +50,7 @@ test('a listing of one namespace gets only its objects from a shared listing of 
   expect(calls).toBe('\n');
 });
 
-test('the probes of verify, CoreDNS and the drain read the objects of a real API server', async () => {
+test('the probes of verify and CoreDNS read the objects of a real API server', async () => {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
   const status = {
@@ -65,28 +64,17 @@ test('the probes of verify, CoreDNS and the drain read the objects of a real API
   const spec = { nodeName: 'node', containers: [{ name: 'a', image: 'a' }] };
   await server.call('POST', `/api${system}/serviceaccounts`, { metadata: { name: 'default' } });
   await server.call('POST', `/api${system}/pods`, { metadata: { name: 'coredns-a', labels }, spec });
-  await server.call('POST', `/apis/policy${system}/poddisruptionbudgets`, {
-    metadata: { name: 'dns' },
-    spec: { minAvailable: 1, selector },
-  });
   await server.call('POST', `/apis/apps${system}/deployments`, {
     metadata: { name: 'coredns', annotations: { 'konverge/dns-spread': 'a,b' } },
     spec: { selector, template: { metadata: { labels }, spec } },
   });
-  const probes = [
-    dnsSpread(api).probe,
-    clusterStateProbe(api),
-    drainPreviewProbe('node', api),
-    drainPreviewProbe('missing', api),
-  ];
+  const probes = [dnsSpread(api).probe, clusterStateProbe(api)];
   const expected = [
     { nodes: ['node'], pods: [{ name: 'coredns-a', node: 'node' }], tried: 'a,b' },
     {
       nodes: [{ name: 'node', ready: true, internalIP: '10.0.0.1' }],
       pods: [{ name: 'coredns-a', node: 'node', phase: 'Pending' }],
     },
-    { alone: ['kube-system/coredns-a'], closed: ['kube-system/dns'] },
-    { alone: [], closed: [] },
   ];
   // A listing of all namespaces makes the others drop the rows of foreign ones.
   for (const others of [[], [listNames(true)]]) {

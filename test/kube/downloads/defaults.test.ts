@@ -6,7 +6,6 @@ import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../..
 import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { knownMinor, newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
 import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
-import { takeFaults } from '../../../lib/core/faults.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { captureWarnings } from '../../lib/core/warnings.ts';
@@ -87,15 +86,11 @@ describe.each<readonly [string, string]>([
   });
 });
 
-test('complete vars are parsed as by the exported schema', async () => {
-  const { vars, node } = await loadCluster('1.33.13', 'aliyun');
-  const names = ['runc', 'containerd', 'nerdctl', 'buildkit', 'crictl', 'cniPlugins', 'kubePackages'] as const;
-  for (const name of [...names, 'kubeadmInit', 'kubeadmJoin'] as const) {
-    const given = vars[name](node);
-    expect(JSON.stringify(roles[name].input.parse(given))).toBe(JSON.stringify(roles[name].schema.parse(given)));
-  }
-  const calico = { version: '3.32.1', source: source.amd64, podSubnet: '10.1.0.0/16' };
-  expect(varsOf(roles.calico(calico))).toEqual(roles.calico.schema.parse(calico));
+test('Calico with its own manifest keeps the upstream images and installs all of its plugins', () => {
+  expect(varsOf(roles.calico({ version: '3.32.1', source: source.amd64 }))).toMatchObject({
+    imageRegistry: 'docker.io/calico',
+    hostPlugins: [],
+  });
 });
 
 test('a map replaces only the sources that it names', () => {
@@ -140,11 +135,10 @@ test('a disabled role needs no checksum', () => {
   expect(varsOf(roles.nerdctl({ enabled: false, version: '9.9.9' }))).not.toHaveProperty('source');
 });
 
-test('buildkit with a version and without enabled stays disabled, with a note', () => {
-  expect(varsOf(roles.buildkit({ version: '0.31.2', source }))).toMatchObject({ enabled: false });
-  expect(takeFaults().map(({ fault }) => fault)).toMatchObject([
-    { fix: 'add enabled: true to install it, or enabled: false' },
-  ]);
+test('buildkit installs unless it is disabled, with or without a version', async () => {
+  for (const vars of [{}, { version: '0.34.1' }])
+    expect(resourceTitles(await planRole(roles.buildkit(vars)))).toContain('service buildkit.service');
+  expect(resourceTitles(await planRole(roles.buildkit({ version: '0.34.1', enabled: false })))).toEqual([]);
 });
 
 test.each<[Step, string, string]>([

@@ -2,7 +2,6 @@ import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { parseAllDocuments } from 'yaml';
-import { atLeast } from '../../../compat/kubernetes.ts';
 import { buildInitConfig, buildJoinConfig, caCertHash } from '../../../kube/kubeadm/config.ts';
 import { clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
 
@@ -147,13 +146,6 @@ test('invalid settings are rejected', () => {
   expect(() => clusterSettings({ ignorePreflightErrors: ['All'] })).toThrow(/'all' would hide errors/);
   expect(() => clusterSettings({ version: 'v1.29.6' })).toThrow(/must not start with v/);
   expect(() => clusterSettings({ podSubnet: '10.244.0.0' })).toThrow(/podSubnet/);
-});
-
-test('the deprecated atLeast compares minor versions and rejects a partial version', () => {
-  expect(atLeast('1.31.0', '1.31')).toBe(true);
-  expect(atLeast('1.9.0', '1.31')).toBe(false);
-  expect(atLeast('2.0.0', '1.31')).toBe(true);
-  expect(() => atLeast('1.29', '1.22')).toThrow(TypeError);
 });
 
 test('caCertHash matches the hash computed with openssl', () => {

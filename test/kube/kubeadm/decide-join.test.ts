@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { decide } from '../../../compat/kubernetes.ts';
 import type { NodeSummary } from '../../../kube/api/nodes.ts';
 import type { EtcdMember } from '../../../kube/etcd/members.ts';
 import { decideJoin, type JoinState } from '../../../kube/kubeadm/decide-join.ts';
@@ -131,7 +130,7 @@ describe('decideJoin for a control-plane node', () => {
   ])('refuses: %s', (_, state, message) => {
     expect(steps(state)).toMatch(message);
     expect(decideJoin(state)).toHaveProperty('fix');
-    expect(decide(state)).toEqual({ refuse: steps(state), mend: expect.any(String) });
+    expect(decideJoin(state)).toEqual({ refuse: steps(state), fix: expect.any(String) });
   });
 });
 

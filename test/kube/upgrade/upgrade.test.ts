@@ -1,5 +1,4 @@
 import { describe, expect, test } from 'vitest';
-import { skewHindrances } from '../../../compat/kubernetes.ts';
 import { checkVersionSkew } from '../../../kube/upgrade/skew.ts';
 import {
   type ClusterVersions,
@@ -144,8 +143,5 @@ describe('checkVersionSkew', () => {
   ])('%s', (_, versions, version, expected) => {
     const messages = checkVersionSkew(running(versions), version).map(({ message }) => message);
     expect(messages).toEqual(expected.map((pattern) => expect.stringMatching(pattern)));
-    expect(skewHindrances(running(versions), version)).toEqual(
-      messages.map((what) => ({ what, mend: expect.any(String) })),
-    );
   });
 });

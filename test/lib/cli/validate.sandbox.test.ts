@@ -96,7 +96,6 @@ test.each(Object.entries(playbookFlags))('--validate with --%s contacts no host'
 test.each([
   [{}, false],
   [{ 'delete-unmanaged-pods': true }, true],
-  [{ 'delete-alone': true }, true],
 ])('remove with %j sets deleteUnmanagedPods to %s', async (flags, deleteUnmanagedPods) => {
   const inventory = await loadFixture({ hosts: { ...fiveHosts, old: { address: '192.168.10.44', state: 'leaving' } } });
   const plays = removeCommand.book(flags).build(createCluster(inventory, ['etcd']));

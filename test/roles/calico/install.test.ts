@@ -64,15 +64,6 @@ test('applies the CRDs before the other objects', async () => {
   expect(result.notes).toEqual([]);
 });
 
-test('waits for the rollout if the deprecated kubernetesVersion is set', async () => {
-  const vars = { kubernetesVersion: '1.29.6' };
-  const typha = (await run('mn01', { hosts: up, vars })).said();
-  expect(typha.at(-1)).toMatch(/gate .*calico-node.*calico-typha.*coredns/);
-  const source = { ...baseVars.source, urls: ['https://example.com/v3.28.0/calico.yaml'] };
-  const plain = (await run('mn01', { hosts: up, vars: { ...vars, source } })).said();
-  expect(plain.at(-1)).toMatch(/gate .*calico-node, \S*coredns/);
-});
-
 test('downloads the manifest on every node and applies it from the first healthy one', async () => {
   expect((await run('mn02', { hosts: up })).said()).toEqual([`mn02: ${file}`]);
   expect((await run('mn02', { hosts: { ...up, mn01: '' } })).said()).toContain('mn02: manifest calico');

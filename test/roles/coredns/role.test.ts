@@ -3,7 +3,7 @@ import type { z } from 'zod';
 import { fakeHosts } from '../../../entries/testing.ts';
 import { dnsResources } from '../../../kube/api/dns-resources.ts';
 import { fileExistsProbe } from '../../../kube/api/record.ts';
-import { coredns, type corednsVars } from '../../../roles/coredns/index.ts';
+import { coredns } from '../../../roles/coredns/index.ts';
 import { corednsNameServers } from '../../../roles/coredns/name-servers.ts';
 import { apiServerOn, inventory, kubeadmStateOutput, runsProbe } from '../../support/kubernetes-hosts.ts';
 import { corefile } from './default-corefile.ts';
@@ -15,7 +15,7 @@ const cluster = (text: string, original?: object, pending = false, options?: obj
   `${original === undefined ? '' : JSON.stringify({ version: 1, original, pending, options })}\n7\n${text}`;
 const root = { '.': ['/etc/resolv.conf'] };
 
-async function run(vars: z.input<typeof corednsVars>, state: string | undefined, on = 'mn01', check = false) {
+async function run(vars: z.input<typeof coredns.schema>, state: string | undefined, on = 'mn01', check = false) {
   const hosts = fakeHosts({
     hosts: inventory,
     state: { files: { [marker]: '' } },
@@ -39,7 +39,7 @@ const withOptions = corefile.replace('1000', '1000\n       policy sequential\n  
 const unset = { policy: null, prefer_udp: null, force_tcp: null };
 const restart = 'restart the CoreDNS pods';
 
-test.each<[string, z.input<typeof corednsVars>, string, readonly string[]]>([
+test.each<[string, z.input<typeof coredns.schema>, string, readonly string[]]>([
   ['a new upstream', upstreams, cluster(corefile), [single, restart]],
   ['a converged cluster', upstreams, cluster(single, root), []],
   ['a run killed before the Corefile changed', upstreams, cluster(corefile, root, true), [single, restart]],

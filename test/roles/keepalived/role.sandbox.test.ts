@@ -4,7 +4,7 @@ import { findResource, plannedContent, planRole, resourceTitles } from '../../..
 import { findVipInterface } from '../../../kube/endpoint/vip-interface.ts';
 import { redact, secret, sh } from '../../../lib/index.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
-import { keepalived, placeOf } from '../../../roles/keepalived/index.ts';
+import { keepalived } from '../../../roles/keepalived/index.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { writeFiles } from '../../support/role-machine.ts';
@@ -106,13 +106,6 @@ describe('the plan', () => {
   ])('findVipInterface handles %s', (_, interfaces, configured, expected) => {
     const result = findVipInterface({ interfaces }, { address, vip, interface: configured });
     expect('message' in result ? result.message : result.device).toContain(expected);
-  });
-
-  test('the deprecated placeOf returns its fix as mend', () => {
-    expect(placeOf({ interfaces: [] }, { address, vip })).toEqual({
-      wrong: expect.stringContaining(address),
-      mend: expect.stringContaining('keepalived.interface'),
-    });
   });
 });
 

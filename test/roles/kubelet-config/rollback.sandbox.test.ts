@@ -1,6 +1,6 @@
 import { assert, describe, expect, test, vi } from 'vitest';
-import { earlierCopies } from '../../../kube/kubelet/earlier-rollback.ts';
 import { flagsFile } from '../../../kube/kubelet/files.ts';
+import { earlierCopies } from '../../../kube/migrations/kubelet-rollback.ts';
 import { kubeletConfig as configFile } from '../../../kube/paths.ts';
 import { file, type HostView, sh, tasks } from '../../../lib/index.ts';
 import { rollbackDir } from '../../../lib/internal.ts';

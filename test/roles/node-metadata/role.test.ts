@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { z } from 'zod';
 import { fakeHosts, type RunOptions } from '../../../entries/testing.ts';
-import { nodeMetadata, type nodeMetadataVars } from '../../../roles/node-metadata/index.ts';
+import { nodeMetadata } from '../../../roles/node-metadata/index.ts';
 import { planNode } from '../../../roles/node-metadata/plan.ts';
 import { type LiveNode, nodeRecordsProbe, nodesProbe } from '../../../roles/node-metadata/state.ts';
-import { controlPlaneTaint, type DesiredNode } from '../../../roles/node-metadata/vars.ts';
+import { controlPlaneTaint, type DesiredNode, type nodeMetadataVars } from '../../../roles/node-metadata/vars.ts';
 import {
   apiServerOn,
   inventory,

@@ -14,9 +14,9 @@ import { commandFailed } from '../../../lib/core/errors.ts';
 import type { HostView } from '../../../lib/index.ts';
 import { pendingUpdatesProbe } from '../../../lib/internal.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { osPatch, osPatchVars } from '../../../roles/os-patch/index.ts';
+import { osPatch } from '../../../roles/os-patch/index.ts';
 import { rebooted } from '../../../roles/os-patch/reboot.ts';
-import { listExcluded } from '../../../roles/os-patch/vars.ts';
+import { listExcluded, osPatchVars } from '../../../roles/os-patch/vars.ts';
 import { debugPod, drainOutput } from '../../support/drain-outputs.ts';
 import {
   answerBeforeChanges,

@@ -1,7 +1,8 @@
 import { fakeHosts } from '../../../entries/testing.ts';
 import { resetProcessRun } from '../../../lib/core/run.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { verify, verifyVars } from '../../../roles/verify/index.ts';
+import { verify } from '../../../roles/verify/index.ts';
+import { verifyVars } from '../../../roles/verify/vars.ts';
 import { inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 import { answerByName } from '../../support/named-probes.ts';
 import { caPem } from './expiring-ca.ts';

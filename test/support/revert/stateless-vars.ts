@@ -22,7 +22,6 @@ export const statelessVars: Section['vars'] = {
   ...all('drain', stateless, {
     seconds: 60,
     deleteUnmanagedPods: true,
-    evenAlone: true,
     ignoreAdmissionErrors: true,
     batch: 2,
     workloadSeconds: 60,

@@ -212,8 +212,6 @@ const otherSections: readonly Section[] = [
       }),
       'versions.pause': undone('3.9'),
       kubernetesKeyUrl: undone('https://mirror.test/key'),
-      authorities: undone(certificate),
-      'calico.enabled': fixed(false),
       'calico.variant': kept('plain', 'Typha'),
       ...all('calico', undone, { typhaReplicas: 1, nftables: true }),
       nonClusterHosts: stateless('ignore'),

@@ -5,7 +5,7 @@ import { parseNetwork, splitNetworks } from '../../../../lib/internal.ts';
 import { type ClusterCheck, checkEach } from '../../../core/feature.ts';
 import { getKubeletSettings } from '../../../core/kubelet-settings.ts';
 import { at, error, note } from '../../../core/problems.ts';
-import { allocatesNodeRanges, pluginName } from '../../../core/settings.ts';
+import { allocatesNodeRanges } from '../../../core/settings.ts';
 import { getClusterVars, isControlPlane, isEtcdMember, isNode } from '../../../core/topology.ts';
 import { toNumber } from '../../../core/values.ts';
 import type { ClusterVars } from '../../../vars.ts';
@@ -60,7 +60,7 @@ export const checkPodCapacity: ClusterCheck = (hosts) => {
   if (vars === undefined) return [];
   const nodes = hosts.filter(isNode);
   // Calico assigns addresses from the whole subnet, and ignores the range of each Node.
-  if (pluginName(vars) !== 'calico') return checkEach(nodes, (node) => checkNodeRange(node, vars));
+  if (vars.network.plugin !== 'calico') return checkEach(nodes, (node) => checkNodeRange(node, vars));
   const pods = nodes.reduce((sum, node) => sum + getMaxPods(node.vars), 0);
   return splitNetworks(vars.cluster.podSubnet).flatMap((subnet) => checkCalicoPool(subnet, pods));
 };

@@ -14,29 +14,27 @@ import {
 import { calico as role } from '../../../../roles/calico/index.ts';
 import { calicoImages } from '../../../../roles/calico-images/index.ts';
 import { calicoPreflight } from '../../../../roles/calico-preflight/index.ts';
-import { extensible, isWritten, withWrittenKeys } from '../../../core/fields.ts';
+import { isWritten, withWrittenKeys } from '../../../core/fields.ts';
 import { at, error, note } from '../../../core/problems.ts';
-import { type AdmissionVars, buildAdmissionVars, calicoEnabled, kubeProxyMode } from '../../../core/settings.ts';
+import { type AdmissionVars, buildAdmissionVars, kubeProxyMode } from '../../../core/settings.ts';
 import { calicoManifest, calicoRegistries } from '../../../core/sources.ts';
 import { isDefaultVersion } from '../../../core/versions.ts';
 import { type Addressed, listUsedNetworks, type NetworkPlugin, type PluginVars } from '../plugin.ts';
 
 const replicas = calicoSettings.shape.typhaReplicas;
 
-export const calicoVar = extensible(
-  calicoSettings.extend({
+export const calicoVar = calicoSettings
+  .extend({
     typhaReplicas: replicas
       .unwrap()
       .optional()
       .meta({ ...replicas.meta(), default: defaultTyphaReplicas }),
-    enabled: calicoEnabled,
     timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
-  }),
-  (object) =>
-    object.transform((input) =>
-      withWrittenKeys({ ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas }, input),
-    ),
-).prefault({});
+  })
+  .transform((input) =>
+    withWrittenKeys({ ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas }, input),
+  )
+  .prefault({});
 
 export type Calico = z.output<typeof calicoVar>;
 
@@ -73,7 +71,7 @@ const usesNftables = (vars: CalicoVars): boolean =>
   isAtLeast(vars.versions.calico, firstCalicoWithNftables);
 
 export function buildCalicoVars({ vars }: HostView<CalicoVars & AdmissionVars>) {
-  const { enabled: _, timeout: _timeout, ...settings } = vars.calico;
+  const { timeout: _timeout, ...settings } = vars.calico;
   return {
     ...settings,
     ...(isWritten(vars.calico, 'typhaReplicas') === true && { noteCappedReplicas: true }),

@@ -1,6 +1,6 @@
 import { z } from 'zod';
+import { networkReadyVars } from '../../../../kube/network/rollout.ts';
 import { fields } from '../../../../lib/index.ts';
-import { networkReadyVars } from '../../../../roles/network-ready/index.ts';
 import { addonName, chartFields, checkSource } from '../../addons/settings.ts';
 import {
   findBaseFolder,

@@ -1,30 +1,9 @@
-// Completes the role's vars from the catalogue, and checks them.
-
 import { validateRegistries } from '../../kube/containerd/registries.ts';
-import { registriesSchema } from '../../kube/containerd/registry-vars.ts';
-import { fromCatalogue } from '../../kube/downloads/defaults.ts';
-import { bundledRegistries } from '../../kube/downloads/mirrors.ts';
-import { resolveRelease } from '../../kube/downloads/release.ts';
-import { pauseImage } from '../../kube/downloads/sources.ts';
-import type { ToolVars } from '../../kube/downloads/tools.ts';
 import { type AnyResource, type Diagnostic, noConflictingPackages } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import { configVersion, directoriesCanChange } from './config.ts';
 import { validateExtraToml } from './extra.ts';
-import { type ContainerdVars, conflictingPackages, input } from './vars.ts';
-
-/** Adds the release, the pause image and the registries of a bundle. */
-export const schema = input.transform(
-  fromCatalogue((vars, catalogue): ContainerdVars & ToolVars => {
-    const release = resolveRelease('containerd', vars, catalogue);
-    return {
-      ...release,
-      source: release.source ?? {},
-      registries: { ...registriesSchema.parse(bundledRegistries(catalogue)), ...vars.registries },
-      sandboxImage: vars.sandboxImage ?? pauseImage(catalogue),
-    };
-  }),
-);
+import { type ContainerdVars, conflictingPackages } from './vars.ts';
 
 export const findProblems = (vars: ContainerdVars): readonly Diagnostic[] => [
   ...problemIf(configVersion(vars.version) === undefined, {

@@ -3,11 +3,11 @@
 import { type AnyResource, command, sh } from '../../lib/index.ts';
 import { startedAfter } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
-import { passToRollback } from '../earlier-copies.ts';
 import { componentFilesRoot } from '../kubeadm/component-files.ts';
+import { flagsFile } from '../kubelet/files.ts';
+import { checkStart } from '../kubelet/start-check.ts';
 import { kubeletConfig, kubeletService } from '../paths.ts';
-import { flagsFile } from './files.ts';
-import { checkStart } from './start-check.ts';
+import { passToRollback } from './earlier-copies.ts';
 
 export const earlierCopies = `${componentFilesRoot}/kubelet-before`;
 
@@ -33,4 +33,4 @@ rm -f ${config} ${flags} && rmdir ${earlierCopies}`,
 });
 
 /** It is temporary, because a saved plan would refuse it as a change. */
-export const finishLegacyRollback: AnyResource = { ...finished, effect: 'temporary' };
+export const finishEarlierRollback: AnyResource = { ...finished, effect: 'temporary' };

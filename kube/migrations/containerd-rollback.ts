@@ -1,13 +1,13 @@
-// What this role keeps for hosts that earlier releases have configured.
+// 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them.
 
-import { configPath } from '../../kube/containerd/directories.ts';
-import { proxyFile } from '../../kube/containerd/proxy.ts';
-import { passToRollback } from '../../kube/earlier-copies.ts';
 import { type AnyResource, command, lines, sh } from '../../lib/index.ts';
 import { backupDir, discardBackups, restoreFiles, startedAfter, withQuery } from '../../lib/internal.ts';
-import { checkCri } from './cri.ts';
-import { unitName } from './unit.ts';
+import { checkCri } from '../containerd/cri.ts';
+import { configPath } from '../containerd/directories.ts';
+import { proxyFile } from '../containerd/proxy.ts';
+import { passToRollback } from './earlier-copies.ts';
 
+const unitName = 'containerd.service';
 const requiredPaths = [configPath, `/etc/systemd/system/${unitName}`];
 const paths = [...requiredPaths, proxyFile];
 
@@ -33,8 +33,7 @@ ${wasFirstInstallation} || { ${isHealthy} && ${hasLoadedFiles}; } || ${passCopie
 ${discardBackups(paths)}`,
 });
 
-/** 0.18 and 0.19 kept containerd's previous files under `backupDir`, where a killed run has left them. */
-export const finishLegacyRollback: AnyResource = {
+export const finishEarlierRollback: AnyResource = {
   ...finished,
   // A saved plan would refuse it as a change.
   effect: 'temporary',

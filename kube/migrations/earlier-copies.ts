@@ -1,7 +1,7 @@
 // Up to 0.19, containerd and the kubelet kept their own copies of their previous files, which a killed run has left.
 
-import { command, lines, type Script, sh } from '../lib/index.ts';
-import { saveScript } from '../lib/resources/rollback/store.ts';
+import { command, lines, type Script, sh } from '../../lib/index.ts';
+import { saveScript } from '../../lib/resources/rollback/store.ts';
 
 interface EarlierCopies {
   /** Copies them into the directory `$saved`. */

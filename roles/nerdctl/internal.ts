@@ -1,0 +1,3 @@
+// What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
+
+export { nerdctlSettings } from './vars.ts';

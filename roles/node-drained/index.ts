@@ -35,7 +35,6 @@ async function drainIfNeeded(context: RoleContext, vars: NodeDrainedVars): Promi
     {
       ...vars,
       why: `upgrade: ${reasons.join(', ')}`,
-      deleteUnmanagedPods: vars.deleteUnmanagedPods,
     },
   );
 }

@@ -47,10 +47,7 @@ export async function checkNodeDrain(
   if (node === undefined) return [];
   const changesKubelet = node.version !== vars.version;
   if (!changesKubelet && (isResumed(nodes) || !(await changesRuntime(context, vars)))) return [];
-  return checkDrain(context, via, {
-    ...vars,
-    deleteUnmanagedPods: vars.deleteUnmanagedPods,
-  });
+  return checkDrain(context, via, vars);
 }
 
 async function changesRuntime({ host, read }: Context, vars: UpgradePreflightVars): Promise<boolean> {

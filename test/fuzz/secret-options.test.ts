@@ -3,7 +3,6 @@
 import * as fc from 'fast-check';
 import { expect, expectTypeOf, test, vi } from 'vitest';
 import { fakeHosts, host, planRole } from '../../entries/testing.ts';
-import { takeFaults } from '../../lib/core/faults.ts';
 import { getOwn, isPlainMap } from '../../lib/core/objects.ts';
 import { resetProcessRun } from '../../lib/core/run.ts';
 import { clearKnownSecrets } from '../../lib/core/secret.ts';
@@ -157,19 +156,13 @@ const conversions: readonly ((text: string, hidden: Secret<string>) => string)[]
 
 const toDumpMask = (text: string, hidden: Secret<string>): string => text + JSON.stringify([hidden]).slice(2, -2);
 
-/** These are written to a file that every user may read, so they accept a dump of the vars with a note. */
-const acceptsDump = ['file.1.content', 'unit.1.content'];
-
-/** Runs the offline validation. Returns whether it refuses the arguments or reports a mistake, with a line of this file. */
-async function validate(create: () => unknown): Promise<'refused' | 'reported' | 'accepted' | 'no line'> {
+/** Runs the offline validation. Returns whether it refuses the arguments, with a line of this file. */
+async function validate(create: () => unknown): Promise<'refused' | 'accepted' | 'no line'> {
   clearKnownSecrets();
   resetProcessRun();
   const error = await planRole(toStep(create)).then(() => undefined, asKonvergeError);
-  const lines =
-    error === undefined ? takeFaults().map(({ fault }) => fault.at) : [withSourceLocation(error).details.place?.at];
-  if (lines.length === 0) return 'accepted';
-  if (!lines.every((at) => at?.includes('secret-options.test.ts:'))) return 'no line';
-  return error === undefined ? 'reported' : 'refused';
+  if (error === undefined) return 'accepted';
+  return withSourceLocation(error).details.place?.at?.includes('secret-options.test.ts:') ? 'refused' : 'no line';
 }
 
 /** Text for the operator or for the controller, which no host receives. */
@@ -204,28 +197,25 @@ const isHashed = (place: string): boolean => /^(postgres|mysql)User\.1\.password
 
 const passwords = fc.stringMatching(/^[a-z]{12}[A-Z0-9]{0,4}$/).map((text) => `pw${text}`);
 
-test.each(factories)(
-  '$name refuses a mask and reports an object in text, before connecting',
-  async ({ name, create }) => {
-    captureWarnings();
-    const hidden = secret('correct-horse');
-    const faults: string[] = [];
-    for (const args of samplesOf(name)) {
-      expect(await validate(() => create(args))).toBe('accepted');
-      for (const { place, build } of variants(args, name).filter((variant) => !notSent.includes(variant.place))) {
-        const attempt = async (label: string, convert: (text: string) => string, ...expected: string[]) => {
-          const result = await validate(() => create(build(convert)));
-          if (!expected.includes(result)) faults.push(`${place}, ${label}: ${result}`);
-        };
-        for (const [i, convert] of conversions.entries())
-          await attempt(`conversion ${i}`, (text) => convert(text, hidden), 'refused');
-        await attempt('dump', (text) => toDumpMask(text, hidden), acceptsDump.includes(place) ? 'reported' : 'refused');
-        await attempt('object', (text) => text + toText({}), 'reported', 'refused');
-      }
+test.each(factories)('$name refuses a mask and an object in text, before connecting', async ({ name, create }) => {
+  captureWarnings();
+  const hidden = secret('correct-horse');
+  const faults: string[] = [];
+  for (const args of samplesOf(name)) {
+    expect(await validate(() => create(args))).toBe('accepted');
+    for (const { place, build } of variants(args, name).filter((variant) => !notSent.includes(variant.place))) {
+      const attempt = async (label: string, convert: (text: string) => string, ...expected: string[]) => {
+        const result = await validate(() => create(build(convert)));
+        if (!expected.includes(result)) faults.push(`${place}, ${label}: ${result}`);
+      };
+      for (const [i, convert] of conversions.entries())
+        await attempt(`conversion ${i}`, (text) => convert(text, hidden), 'refused');
+      await attempt('dump', (text) => toDumpMask(text, hidden), 'refused');
+      await attempt('object', (text) => text + toText({}), 'refused');
     }
-    expect(faults).toEqual([]);
-  },
-);
+  }
+  expect(faults).toEqual([]);
+});
 
 test.each(factories)(
   '$name reveals a secret or refuses it, and neither logs it nor sends its mask',
@@ -263,8 +253,8 @@ test.each(factories)(
 );
 
 test.each<[string, (hidden: Secret<string>) => unknown]>([
-  ['file', (content) => resources.file('/etc/demo', { content })],
-  ['ini', (key) => resources.ini('/etc/demo', { values: { key } })],
+  ['file', (content) => resources.file('/etc/demo', { content, mode: 0o600 })],
+  ['ini', (key) => resources.ini('/etc/demo', { values: { key }, mode: 0o600 })],
   ['envFile', (NAME) => resources.envFile('/etc/demo', { NAME }, { reader: 'shell' })],
   ['stdin', (stdin) => resources.command('demo', { run: sh`:`, unless: sh`false`, stdin })],
   ['env', (NAME) => resources.command('demo', { run: sh`:`, unless: sh`false`, env: { NAME } })],

@@ -40,7 +40,7 @@ export const listAddons = (vars: Pick<AddonVars, 'addons'>): readonly AddonEntry
   });
 
 export const toPresetInput = (preset: AddonPreset, settings: AddonSettings, vars: AddonVars): PresetInput => ({
-  vars: vars,
+  vars,
   settings,
   version: resolveVersion(preset, settings, vars),
 });

@@ -251,9 +251,9 @@ describe('a literal that Ansible reads differently', () => {
   const notesOf = (value: string) => parseIniInventory(`[all:vars]\nx=${value}`, 'inventory', {}).notes;
 
   it.each([String.raw`"one\ntwo"`, `('a', 'b')`, '1_000', '.5', '80,443', '0x1F', '[a]', String.raw`['a\\b']`, '1#x'])(
-    '%s is a probable mistake of level 3',
+    '%s is a fault',
     (value) => {
-      expect(notesOf(value)).toMatchObject([{ path: ['x'], mistake: { id: 'ini-literal', level: 3 } }]);
+      expect(notesOf(value)).toMatchObject([{ path: ['x'], faultId: 'ini-literal' }]);
     },
   );
 

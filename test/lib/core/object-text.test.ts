@@ -73,15 +73,15 @@ test("accepts the text of a copied file and of the host's file, and reports what
   await converge('dash', edit(path, { name: 'a', each: (text) => text.replace('was', 'is') }));
   await converge('dash', line(path, { line: 'port=1' }));
   expect(takeFaults().map(({ fault }) => fault)).toEqual([]);
-  await converge('dash', edit(path, { name: 'a', each: (text) => text.replace('port=1', `port=${toText({})}`) }));
-  expect(takeFaults().map(({ fault }) => fault)).toContainEqual(found('[object Object]')[0]);
+  const adding = edit(path, { name: 'a', each: (text) => text.replace('port=1', `port=${toText({})}`) });
+  await expect(converge('dash', adding)).rejects.toThrow('[object Object]');
 });
 
 test('reports the input of a custom resource', async () => {
   const path = join(await tempDir(), 'input');
   const base = command('x', { run: sh`:`, unless: sh`test -s ${path}` });
-  await converge('dash', { ...base, apply: (host) => host.run(sh`cat >${path}`, { stdin: `a=${toText({})}` }) });
-  expect(takeFaults().map(({ fault }) => fault)).toEqual(found('[object Object]'));
+  const custom = { ...base, apply: (host) => host.run(sh`cat >${path}`, { stdin: `a=${toText({})}` }) };
+  await expect(converge('dash', custom)).rejects.toThrow('[object Object]');
 });
 
 test.each<[string, (...args: never) => unknown, unknown[]]>([

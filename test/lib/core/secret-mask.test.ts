@@ -184,10 +184,12 @@ test.each<[string, () => string]>([
   ['a salted hash', () => scryptSync(mask(), 'salt', 8, { N: 2 }).toString('hex')],
   ['a part', () => mask().slice(0, 4)],
 ])('%s of the mask cannot be recognized, so its conversion is reported', async (_, content) => {
-  await validate(tasks('test', ({ ensure }) => ensure(file('/a', { content: content() }))));
-  expect(takeFaults().map(({ fault }) => fault)).toMatchObject([
-    { message: expect.stringContaining('converted to text'), at: thisFile },
-  ]);
+  await expect(
+    validate(tasks('test', ({ ensure }) => ensure(file('/a', { content: content() })))),
+  ).rejects.toMatchObject({
+    message: expect.stringContaining('converted to text'),
+    details: { place: { at: thisFile } },
+  });
 });
 
 test('secretText arrives revealed, along with bullets that the user wrote', async () => {

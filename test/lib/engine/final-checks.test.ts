@@ -1,6 +1,7 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
+import { run } from '../../../lib/cli/run.ts';
 import { HostSession } from '../../../lib/connection/host-session.ts';
 import { resetProcessRun } from '../../../lib/core/run.ts';
 import {
@@ -13,7 +14,6 @@ import {
   play,
   playbook,
   type Resource,
-  run,
   sh,
   tasks,
   z,
@@ -127,16 +127,13 @@ test('it is lifted for one host, for one resource, or by another declaration', a
 
 test('--resume repeats the role whose fault has failed the host', async () => {
   const { runBook, repaired, other } = await createProject(['web1', 'web2']);
-  const flaky = tasks('flaky', async ({ host }) => {
-    if (host.name === 'web2' && process.env['FLAKY'] === '1') throw new Error('web2 fails');
-  });
-  const broken = tasks('broken', ({ ensure, host }) => ensure(host.name === 'web1' && setting(repaired), touch(other)));
+  const broken = tasks('broken', ({ ensure, host }) => ensure(host.name === 'web1' && setting(repaired)));
+  const failing = command('flaky', { unless: sh`test -e ${other}`, run: sh`false` });
+  const flaky = tasks('flaky', ({ ensure, host }) => ensure(host.name === 'web2' && failing));
   const book = playbook('site', ({ all }) => [play('Test', all, [broken, flaky])]);
-  writeFileSync(other, '');
 
-  vi.stubEnv('FLAKY', '1');
   expect((await runBook(book)).failures).toHaveLength(2);
-  vi.stubEnv('FLAKY', '0');
+  writeFileSync(other, '');
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
 });
 

@@ -43,7 +43,7 @@ const cases: readonly (readonly [AnyResource, HostState])[] = [
     { files: { '/etc/x': { content: 'é\n', mode: 0o600, ...ada } } },
   ],
   [
-    k.file('/etc/x', { content: secret('hunter-two'), owner: '70' }),
+    k.file('/etc/x', { content: secret('hunter-two'), owner: '70', mode: 0o600 }),
     { files: { '/etc/x': { content: 'hunter-two', owner: '70' } } },
   ],
   [k.directory('/srv/x'), { files: { '/srv/x': { symlink: 'y' }, '/srv/y/z': '' } }],
@@ -189,7 +189,7 @@ describe('plannedContent', () => {
     [sysctls, '9.conf', 'vm.swappiness = 1\n'],
     [sysctls, '/etc/sysctl.d/9.conf', 'vm.swappiness = 1\n'],
     [k.kernelModule('overlay', { persist: 'x' }), 'overlay', 'overlay\n'],
-    [k.file('/etc/x', { content: secret('hunter-two') }), '/etc/x', 'hunter-two'],
+    [k.file('/etc/x', { content: secret('hunter-two'), mode: 0o600 }), '/etc/x', 'hunter-two'],
     [k.line('/etc/x', { line: 'a=1' }), '/etc/x', 'a=1\n'],
     [k.hostname('web'), 'web', 'web\n'],
     [timer, 'timer job', 'ExecStart='],

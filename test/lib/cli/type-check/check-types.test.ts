@@ -207,7 +207,7 @@ test.each<[string, string, Record<string, string>]>([
   expect(await check()).toEqual([portError]);
 });
 
-test('checks a project without a package of the option types, and refuses it only from level 2', async () => {
+test('checks a project without a package of the option types', async () => {
   const project = await createProject({
     'site.ts': right,
     'tsconfig.json': withOptions({ types: ['absent/globals'] }),
@@ -257,10 +257,10 @@ test('accepts a directive that expects the error of an ignored option', async ()
   expect(await check()).toEqual([]);
 });
 
-test('with noCheck, only level 2 refuses a type error', async () => {
+test('noCheck hides no type error', async () => {
   const { folder } = await createProject({
     'tsconfig.json': config({ compilerOptions: { ...options, noCheck: true } }),
     'site.ts': wrong,
   });
-  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error', level: 2 }]);
+  expect(await checkTypes(folder, [join(folder, 'site.ts')])).toMatchObject([{ id: 'type-error' }]);
 });

@@ -75,9 +75,7 @@ test('the record of new files and links between other simple resources takes one
       return script?.text.includes('$record.new') ? 'record' : 'write';
     });
   };
-  const withoutRecord = await listTrips(await createProject({ id: null }), 'first');
-  expect(withoutRecord.filter((trip) => trip !== 'read')).toEqual(['write']);
-  expect(await listTrips(run, 'second')).toEqual(withoutRecord.toSpliced(-1, 0, 'record'));
+  expect(await listTrips(run, 'first')).toEqual(['read', 'read', 'record', 'write']);
 });
 
 test('the origin survives a run that ends before it can save its record', async () => {

@@ -42,7 +42,7 @@ export async function createMachine() {
 }
 
 export function writeSettings(project: string, id: string | null, accept: readonly string[] = []): void {
-  const konverge = { id: id ?? undefined, accept: [...accept, 'types-not-checked'] };
+  const konverge = { id: id ?? undefined, accept };
   writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge }));
 }
 

@@ -57,19 +57,19 @@ test('a run without changes has no further round trip and no write', async () =>
     await start([role('app', file('old'))]);
     return trips.mock.calls.map(([, options]) => (options?.repeatable ? 'read' : 'write'));
   };
-  expect(await listTrips(await createProject({ id: null }))).toEqual(['read', 'read']);
   expect(await listTrips(run)).toEqual(['read', 'read']);
 });
 
-test('an older project starts its record without a change, also when it applies a plan', async () => {
+test('a project without an id starts its record without a change, also when it applies a plan', async () => {
   const { file, path, records } = await createMachine();
-  const [before, after] = [await createProject({ id: null }), await createProject()];
+  const run = await createProject({ id: null });
   const steps = [role('app', file('old'))];
-  expect(await before(steps)).not.toHaveProperty('undeclared');
-  expect((await after(steps, { check: true, exitCode: true, out: path('plan') })).exitCode).toBe(0);
+  await run(steps);
+  rmSync(records, { recursive: true });
+  expect((await run(steps, { check: true, exitCode: true, out: path('plan') })).exitCode).toBe(0);
   expect(existsSync(records)).toBe(false);
-  expect(await after(steps, { plan: path('plan') })).toMatchObject({ ok: true, changes: [] });
-  expect((await after(empty)).names).toEqual(['old']);
+  expect(await run(steps, { plan: path('plan') })).toMatchObject({ ok: true, changes: [] });
+  expect((await run(empty)).names).toEqual(['old']);
 });
 
 test('an incomplete run names nothing, and forgets nothing', async () => {

@@ -281,7 +281,10 @@ test('a diff shows neither a secret nor the other values of a private file', () 
   const before = '{\n  "password": "hunter2"\n}\n';
   const withSecret = jsonKeys('/etc/app', { values: { users: [{ token: secret('s3cret-token') }] } });
   expect(withSecret.diff(stateOf(before), noPriorChanges)).toEqual([{ path: 'write keys (secret)' }]);
-  expect([0o644, 0o640].map((mode) => withSecret.probe.notes?.(stateOf(before, mode)).length)).toEqual([1, 0]);
+  expect([0o644, 0o640].map((mode) => withSecret.refuse?.(stateOf(before, mode))?.details.id)).toEqual([
+    'secret-in-public-file',
+    undefined,
+  ]);
   const plain = jsonKeys('/etc/app', { values: { port: 1 } });
   expect(plain.diff(stateOf(before, 0o600), noPriorChanges)).toEqual([{ path: 'write keys' }]);
 });

@@ -253,7 +253,7 @@ test.each(factories)(
 );
 
 test.each<[string, (hidden: Secret<string>) => unknown]>([
-  ['file', (content) => resources.file('/etc/demo', { content, mode: 0o600 })],
+  ['file', (content) => resources.file('/etc/demo', { content, mode: 0o600, owner: 'root' })],
   ['ini', (key) => resources.ini('/etc/demo', { values: { key }, mode: 0o600 })],
   ['envFile', (NAME) => resources.envFile('/etc/demo', { NAME }, { reader: 'shell' })],
   ['stdin', (stdin) => resources.command('demo', { run: sh`:`, unless: sh`false`, stdin })],

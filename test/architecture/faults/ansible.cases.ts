@@ -21,6 +21,7 @@ const withAnsible: typeof validate = (...args) => {
 export const cases: FaultCases = {
   'ini-literal': (folder) =>
     validate(folder, { files: { ...repository, inventory: `${repository.inventory}[all:vars]\nlimit=1_000\n` } }),
+  'several-extra-vars': (folder) => validate(folder, { files: repository, args: ['-e', 'limit=x other=y'] }),
   'ansible-vars-plugin'(folder) {
     vi.stubEnv('PATH', '/nonexistent');
     return validate(folder, { files: { ...repository, 'vars_plugins/store.py': '' } });

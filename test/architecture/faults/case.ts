@@ -25,7 +25,7 @@ export function writeFiles(folder: string, files: Readonly<Record<string, string
 
 const inventory = `import { defineInventory, groupVars, z } from 'konverge';
 export const inventory = defineInventory({
-  vars: groupVars('group_vars', z.looseObject({ motd: z.string().optional(), a: z.string().optional() })),
+  vars: groupVars('group_vars', z.looseObject({ motd: z.string().optional() })),
   hosts: { here: { address: '127.0.0.1', local: true } },
   groups: {},
 });`;

@@ -11,10 +11,10 @@ function checkTypes(): void {
 }
 
 const clusterInventory = `import { defineInventory, groupVars } from 'konverge';
-import { clusterVars } from 'konverge/cluster';
+import { checkCluster, clusterVars } from 'konverge/cluster';
 export const inventory = defineInventory({
-  vars: groupVars('group_vars', clusterVars),
-  hosts: { mn01: { address: '192.0.2.11' } },
+  vars: groupVars('group_vars', clusterVars, checkCluster),
+  hosts: { mn01: { address: '10.77.0.11' } },
   groups: { controlPlane: ['mn01'], workers: [] },
 });`;
 
@@ -45,7 +45,6 @@ export const cases: FaultCases = {
   'role-used-twice': (folder) => validate(folder, { steps: [sysctl(), sysctl({ settings: { 'vm.swappiness': 1 } })] }),
 
   'ambiguous-var': (folder) => validate(folder, { files: { 'group_vars/all.yaml': 'motd: "{{ domain }}"\n' } }),
-  'several-extra-vars': (folder) => validate(folder, { args: ['-e', 'a=x motd=y'] }),
 
   'firewall-mode': () => planRole(firewalld({ extra: ['443/tcp'] })),
   'eviction-defaults': (folder) =>

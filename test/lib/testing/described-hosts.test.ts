@@ -44,7 +44,7 @@ const cases: readonly (readonly [AnyResource, HostState])[] = [
   ],
   [
     k.file('/etc/x', { content: secret('hunter-two'), owner: '70', mode: 0o600 }),
-    { files: { '/etc/x': { content: 'hunter-two', owner: '70' } } },
+    { files: { '/etc/x': { content: 'hunter-two', owner: '70', mode: 0o600 } } },
   ],
   [k.directory('/srv/x'), { files: { '/srv/x': { symlink: 'y' }, '/srv/y/z': '' } }],
   [k.symlink('/etc/l', '/x'), { files: { '/etc/l': { symlink: '/x' } } }],

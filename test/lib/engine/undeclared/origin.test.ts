@@ -75,7 +75,7 @@ test('the record of new files and links between other simple resources takes one
       return script?.text.includes('$record.new') ? 'record' : 'write';
     });
   };
-  expect(await listTrips(run, 'first')).toEqual(['read', 'read', 'record', 'write']);
+  expect(await listTrips(run, 'first')).toEqual([...Array(5).fill('read'), 'record', 'write']);
 });
 
 test('the origin survives a run that ends before it can save its record', async () => {

@@ -1,8 +1,8 @@
 import { type ErrorLocation, KonvergeError } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
 import { printableJson } from '../core/terminal.ts';
+import { withFormerValues } from '../migrations/former-values.ts';
 import { type ExecEvent, eventSchemaVersion, type RunEvent, type View } from './events.ts';
-import { withFormerValues } from './former-values.ts';
 import type { OutputWriter } from './output.ts';
 
 /** An error as plain data. See docs/reference/events.md. */

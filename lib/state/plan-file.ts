@@ -8,10 +8,10 @@ import { redact } from '../core/secret.ts';
 import { checkFormatVersion, describeVersionChange, formatVersions } from '../core/stored-format.ts';
 import { printableJson } from '../core/terminal.ts';
 import type { HostView } from '../inventory/types.ts';
+import { listFormerVars } from '../migrations/former-defaults.ts';
 import type { RunEvent } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { createSalt, fingerprint } from './fingerprint.ts';
-import { listFormerVars } from './former-defaults.ts';
 import { type SelectionFlags, selectionSchema } from './selection.ts';
 
 const changeSchema = z.object({ path: z.string(), from: z.string().optional(), to: z.string().optional() });

@@ -1,6 +1,6 @@
 import { redact } from '../core/secret.ts';
+import { withFormerValues } from '../migrations/former-values.ts';
 import { isPackageMark } from '../report/drift.ts';
-import { withFormerValues } from '../report/former-values.ts';
 import { expiryPath } from '../resources/accounts/user-absent.ts';
 import type { Change } from '../resources/contract.ts';
 

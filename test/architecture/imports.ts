@@ -54,3 +54,7 @@ function resolveSpecifier(file: string, specifier: string): string {
 
 export const importsOf = (file: string): readonly string[] =>
   specifiers(read(file)).map((specifier) => resolveSpecifier(file, specifier));
+
+/** Like `importsOf`, without `import type`. */
+export const valueImportsOf = (file: string): readonly string[] =>
+  specifiers(read(file).replaceAll(/^import type [^;]+;/gm, '')).map((specifier) => resolveSpecifier(file, specifier));

@@ -3,14 +3,15 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { roleNames } from '../../scripts/roles.ts';
 import { findCycles } from './cycles.ts';
-import { importsOf, root, sourceDirs, sources, specifiers } from './imports.ts';
+import { importsOf, root, sourceDirs, sources, specifiers, valueImportsOf } from './imports.ts';
 import { compatHooks, findViolation } from './layers.ts';
 
 const files = [...sources(sourceDirs), 'hosts.ts'];
 
 test('every import respects the layers', () => {
+  // A migration converts stored data to today's types, which higher layers declare.
   const violations = files.flatMap((file) =>
-    importsOf(file).flatMap((target) => {
+    (file.startsWith('lib/migrations/') ? valueImportsOf(file) : importsOf(file)).flatMap((target) => {
       const reason = findViolation(file, target);
       return reason === undefined ? [] : [`${file} imports ${target}: ${reason}`];
     }),
@@ -103,6 +104,7 @@ test.each([
   ['lib/cli/main.ts', 'compat/exports/konverge.ts'],
   ['lib/report/live.ts', 'zx'],
   ['lib/core/errors.ts', 'lib/resources/contract.ts'],
+  ['lib/migrations/former-values.ts', 'lib/resources/contract.ts'],
   ['roles/chrony/index.ts', 'lib/resources/file.ts'],
   ['roles/chrony/index.ts', 'playbooks/site.ts'],
   ['roles/chrony/index.ts', 'ejs'],
@@ -148,6 +150,7 @@ test.each([
   ['lib/cli/main.ts', 'lib/connection/ssh.ts'],
   ['lib/connection/target.ts', 'lib/inventory/types.ts'],
   ['lib/report/live.ts', 'listr2'],
+  ['lib/report/json.ts', 'lib/migrations/former-values.ts'],
   ['lib/select/pattern-items.ts', 'node:net'],
   ['lib/resources/file.ts', 'lib/script/sh.ts'],
 ])('%s may import %s', (file, target) => {

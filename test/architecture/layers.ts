@@ -15,12 +15,13 @@ const libLayers = [
   'lib/select',
   'lib/resources',
   'lib/local',
+  'lib/migrations',
   'lib/schema',
   'lib/script',
   'lib/core',
 ];
 
-const base = ['lib/schema', 'lib/script', 'lib/core'];
+const base = ['lib/migrations', 'lib/schema', 'lib/script', 'lib/core'];
 
 /** The modules that each module may import, apart from itself. */
 const allowedImports: Readonly<Record<string, readonly string[]>> = {

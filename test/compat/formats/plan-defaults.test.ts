@@ -23,7 +23,7 @@ async function loadHosts(yaml: string) {
 describe.each(['982a50a9', '2bd74bb0'])('a cluster plan of %s', (release) => {
   const plan = readPlan(fixture(`${release}/cluster-plan.json`), 'demo');
 
-  test('is accepted with the same vars; if not, undo the new default in lib/state/former-defaults.ts', async () => {
+  test('is accepted with the same vars; if not, undo the new default in lib/migrations/former-defaults.ts', async () => {
     const hosts = await loadHosts('');
     expect(() => assertPlanVarsMatch(plan, hosts)).not.toThrow();
   });

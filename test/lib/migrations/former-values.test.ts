@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
-import { serializeEvent } from '../../lib/report/json.ts';
-import type { Change } from '../../lib/resources/contract.ts';
-import { matchesLegacyChanges } from '../../lib/state/plan-wording.ts';
+import { serializeEvent } from '../../../lib/report/json.ts';
+import type { Change } from '../../../lib/resources/contract.ts';
+import { matchesLegacyChanges } from '../../../lib/state/plan-wording.ts';
 
 function inJson(kind: string, change: Change): unknown {
   const event = { type: 'resource', host: 'h', role: 'r', id: 'id', status: 'changed', ms: 0, at: 0 } as const;
   return JSON.parse(serializeEvent({ ...event, kind, changes: [change] })).changes[0];
 }
 
-// The values are those of c4248c2. The tests in behavior/ cover the kinds that can run in a temporary directory.
+// The values are those of c4248c2.
 test.each([
   ['service', 'restart to load /etc/a', 'restarted'],
   ['service', 'start (currently failed)', 'active'],

@@ -13,10 +13,8 @@ export {
   showFacts,
 } from '../commands/on-demand.ts';
 export { secretsMain } from '../commands/secrets/main.ts';
-// These and `badInput` take the place of the exports of lib/index.ts with the same names.
+// These take the place of the exports of lib/index.ts with the same names.
 export { fromAnsible, main, run, runReadCommand } from '../commands/with-hooks.ts';
-export * from '../compat/exports/konverge.ts';
-export { badInput } from '../compat/faults.ts';
 export type { ChartSource } from '../kube/helm/chart.ts';
 export { type HelmReleaseOptions, helmRelease } from '../kube/helm/helm-release.ts';
 export { type HelmReleaseAbsentOptions, helmReleaseAbsent } from '../kube/helm/helm-release-absent.ts';

@@ -6,4 +6,3 @@ export { type ApiServer, defineKubectl } from '../kube/api/kubectl.ts';
 export { waitForCrds, waitForNodesReady, waitForRollout } from '../kube/api/waits.ts';
 export { type ControlPlaneAccess, findHealthyControlPlane, hostApiServer } from '../kube/control-plane/nodes.ts';
 export { adminConf } from '../kube/paths.ts';
-export type * from './signature-types/kubernetes.ts';

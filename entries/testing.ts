@@ -2,7 +2,6 @@
 
 import '../lib/core/setup.ts';
 
-export * from '../compat/exports/testing.ts';
 export { type ContainerHostsOptions, containerHosts } from '../lib/testing/container-hosts.ts';
 export { type FakeResponses } from '../lib/testing/fake-session.ts';
 export type { HostState } from '../lib/testing/host-state.ts';

@@ -1,4 +1,4 @@
-import { type Change, type Resource, sh, type Writer } from '../lib/index.ts';
+import { type Change, type Resource, type ResourceTraits, sh, type Writer } from '../lib/index.ts';
 
 /** Returns a resource without observable state, which is applied once in every run. */
 export function oneShot(
@@ -6,10 +6,12 @@ export function oneShot(
   id: string,
   changes: readonly Change[],
   action: (host: Writer) => Promise<unknown>,
+  traits: ResourceTraits = {},
 ): Resource<undefined> {
   const resource: Resource<undefined> = {
     kind,
     id,
+    traits,
     probe: { script: sh`:`, parse: () => undefined },
     diff: (_state, prior) => (prior.changed(resource) ? [] : changes),
     async apply(host) {

@@ -10,7 +10,6 @@ export {
   timedOut,
 } from './core/errors.ts';
 export { fault, refuseFault, reportFault } from './core/faults.ts';
-export { withBothFixNames } from './core/fix-option.ts';
 export { gitLoginEnv } from './core/git-login.ts';
 export { globMatcher } from './core/glob.ts';
 export { readInputFile, readTextFile } from './core/input-file.ts';
@@ -78,7 +77,6 @@ export { keysAt, schemasAt } from './inventory/schema-paths.ts';
 export { unlessUndecrypted } from './inventory/unknown-vars.ts';
 export { localFile } from './local/sources.ts';
 export { type FinishedRun } from './play/play.ts';
-export { toRoleContext } from './play/role-context.ts';
 export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';

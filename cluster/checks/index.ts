@@ -1,5 +1,5 @@
 import type { Problem } from '../../lib/index.ts';
-import { getAtPath, unlessUndecrypted, withBothFixNames } from '../../lib/internal.ts';
+import { getAtPath, unlessUndecrypted } from '../../lib/internal.ts';
 import { type ClusterCheck, type Feature, onEachHost } from '../core/feature.ts';
 import { at } from '../core/problems.ts';
 import { isClusterHost } from '../core/topology.ts';
@@ -84,5 +84,5 @@ export const checkCluster: ClusterCheck = (all) => {
   const specific = checks.flatMap(run);
   const refused = new Set(specific.filter(({ severity }) => severity === undefined).map(({ path }) => path.join('.')));
   const general = generalChecks.flatMap(run).filter(({ path }) => !refused.has(path.join('.')));
-  return [...specific, ...general].map(withBothFixNames);
+  return [...specific, ...general];
 };

@@ -6,19 +6,12 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
 
 export const {
   containerHosts,
-  contentOf,
-  factsOf,
   fakeFacts,
   fakeHosts,
-  find,
   findResource,
   host,
-  planOf,
   planRole,
   plannedContent,
   realHosts,
   resourceTitles,
-  titles,
-  world,
-  worldOf,
 } = entryExports;

@@ -1,5 +1,6 @@
 import { type AnyResource, asKonvergeError, type Resource, type Writer } from '../../lib/index.ts';
 import { getAtPath, secondsOn, timedOut } from '../../lib/internal.ts';
+import { conditionDidNotLast } from '../../lib/resources/unless.ts';
 import {
   accessThrough,
   continueDaemonSets,
@@ -90,6 +91,7 @@ export function waitForWorkloads(
     kind: 'gate',
     id,
     effect: 'wait',
+    traits: { notConverged: conditionDidNotLast },
     probe: manifestProbe(adminConf, objects),
     diff: (state, prior) =>
       prior.changed(wait) || listUnready(workloads, state).length === 0 ? [] : [{ path: 'wait' }],

@@ -1,4 +1,3 @@
-import { type RequiredFix, readFix } from '../../lib/core/fix-option.ts';
 import { type HostView, lines, type Resource, type Script, sh, waitFor } from '../../lib/index.ts';
 import { shellFile } from '../../lib/internal.ts';
 import { printKubeletState } from '../control-plane/static-pod.ts';
@@ -138,7 +137,9 @@ for name in ${names}; do
   case $served in *'"name":"'"\${name%%.*}"'"'*) ;; *) exit 1 ;; esac
 done`;
 
-type Rollout = RequiredFix & {
+type Rollout = {
+  /** What the operator can do after a timeout, in the imperative mood. */
+  readonly fix: string;
   readonly namespace: string;
   /** At least one workload, such as `daemonset/calico-node`. */
   readonly workloads: readonly string[];
@@ -213,7 +214,7 @@ ${defineCheckRollouts()}
 check_rollouts "$rows" "$down" ${namespace} ${qualifiedNames}`;
   const id = `${workloads.join(', ')} ${workloads.length > 1 ? 'are' : 'is'} rolled out`;
   const names = workloads.map((workload) => workload.replace(/^[^/]*\//, ''));
-  const wait = withExplanation(waitWithProgress(id, { until, seconds, fix: readFix(rollout) }), api, () => ({
+  const wait = withExplanation(waitWithProgress(id, { until, seconds, fix: rollout.fix }), api, () => ({
     namespace,
     names,
   }));

@@ -19,6 +19,7 @@ export function restoredCgroups(restartOn?: readonly AnyResource[]): AnyResource
   const resource: Resource<boolean> = {
     kind: 'command',
     id: 'devices cgroups',
+    traits: { hasFreeId: true },
     probe: { script: named('empty-cgroups', sh`${listEmpty}; :`), parse: (out) => out.includes('cgroup.procs') },
     diff(isAffected, prior) {
       const restarts = restartOn?.some((each) => prior.changed(each)) ?? true;

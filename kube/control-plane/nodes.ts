@@ -1,6 +1,6 @@
 import { getOrAdd } from '../../lib/core/objects.ts';
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../../lib/index.ts';
-import { memoizeWeakly, toRoleContext } from '../../lib/internal.ts';
+import { memoizeWeakly } from '../../lib/internal.ts';
 import type { ApiServer, NamedApiServer } from '../api/kubectl.ts';
 import { type ClusterSettings, stackedEtcdDataDir } from '../kubeadm/settings.ts';
 import { apiStateProbe, type HostRole, type KubeadmState, kubeadmStateProbe } from '../kubeadm/state.ts';
@@ -63,7 +63,7 @@ interface NodeChoice {
 export function listCandidates(context: Context, group: string, { isSelected, avoid }: NodeChoice): readonly string[] {
   const names = listControlPlanes(context.inventory, group)
     .map(({ name }) => name)
-    .filter((name) => isSelected === undefined || (!toRoleContext(context).failedHosts.has(name) && isSelected(name)));
+    .filter((name) => isSelected === undefined || (!context.failedHosts.has(name) && isSelected(name)));
   return [...names.filter((name) => name !== avoid), ...names.filter((name) => name === avoid)];
 }
 

@@ -18,8 +18,6 @@ export interface Machine {
   readonly ipv6Address?: string;
   /** Scales kubeadm's timeouts; see `HostEntry`. Default: 1. */
   readonly timeoutMultiplier?: number;
-  /** @deprecated Use `timeoutMultiplier`. */
-  readonly patience?: number;
 }
 
 /** The input for an InitConfiguration and a ClusterConfiguration. */
@@ -72,8 +70,7 @@ function formatFlags(settings: ClusterSettings, flags: Readonly<Record<string, s
 const omitIfEmpty = <T>(list: readonly T[]): readonly T[] | undefined => (list.length === 0 ? undefined : list);
 
 /** Returns the timeout of one kubeadm run on this host, in seconds. */
-const hostTimeout = ({ machine, settings }: HostInput): number =>
-  settings.timeout * (machine.timeoutMultiplier ?? machine.patience ?? 1);
+const hostTimeout = ({ machine, settings }: HostInput): number => settings.timeout * (machine.timeoutMultiplier ?? 1);
 
 const v1beta3Timeout = (input: HostInput): string | undefined =>
   usesV1beta4(input.settings) ? undefined : `${hostTimeout(input)}s`;

@@ -117,6 +117,7 @@ export function cniPackageHeld(cause: AnyResource): ReturnType<typeof pkg> {
   return {
     kind: held.kind,
     id: name,
+    traits: { installsPackages: true },
     probe: held.probe,
     diff(state, prior) {
       if (!prior.changed(cause)) return [];

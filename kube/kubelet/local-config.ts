@@ -248,5 +248,5 @@ export const kubeadmKubeletFields =
 /** Restarts the kubelet, which leaves its pods running. */
 export function kubeletRestarted(): readonly AnyResource[] {
   const restart = (host: Writer) => host.run(sh`systemctl restart ${kubeletService}`, { what: 'restart the kubelet' });
-  return [oneShot('service', kubeletService, [{ path: 'restart' }], restart), waitForKubelet];
+  return [oneShot('service', kubeletService, [{ path: 'restart' }], restart, { isHandler: true }), waitForKubelet];
 }

@@ -1,7 +1,6 @@
 // Validates and runs a playbook, for both `main` and `run`.
 
 import { dirname } from 'node:path';
-import { withCurrentRoleNames } from '../../compat/role-names.ts';
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { withPlaceholders } from '../core/pins.ts';
@@ -231,19 +230,18 @@ async function runSelection<G extends string, V>(
 
 /** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
 async function selectAndValidate<G extends string, V>(
-  { book, flags, plan, selection: requested }: Invocation<G, V>,
+  { book, flags, plan, selection }: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
 ) {
   if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
   const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
-  const hosts = resolveLimit(requested.limit, inventory, stored || '--limit');
+  const hosts = resolveLimit(selection.limit, inventory, stored || '--limit');
   currentRun().limit = hosts;
 
   const cluster = createCluster(inventory, book.optional);
   const built = buildPlays(book, hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
   const plays = inventory.facts === undefined && !getUndecrypted().isPresent ? built : built.map(deferConditions);
 
-  const selection = withCurrentRoleNames(requested, plays.flatMap(collectTags));
   validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
   if (selected.length === 0) {

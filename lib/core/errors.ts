@@ -1,4 +1,3 @@
-import { type OptionalFix, withBothFixNames } from './fix-option.ts';
 import { redact } from './secret.ts';
 
 /** Where a failure happened. Each layer of the engine adds the fields that it can supply. */
@@ -11,9 +10,11 @@ export interface ErrorLocation {
   readonly at?: string;
 }
 
-export interface ErrorDetails extends OptionalFix {
+export interface ErrorDetails {
   /** The id of the fault that has caused the error. */
   readonly id?: string | undefined;
+  /** What the operator can do about it, in the imperative mood. */
+  readonly fix?: string;
   readonly place?: ErrorLocation;
   /** A short name for `ran`, such as `kubeadm init`. Text output shows it instead of the script. */
   readonly command?: string;
@@ -55,7 +56,7 @@ export class KonvergeError extends Error {
     super(redact(message), details.cause === undefined ? undefined : { cause: details.cause });
     this.name = code;
     this.code = code;
-    this.details = withBothFixNames(details);
+    this.details = details;
   }
 
   /** Returns a copy with the missing location fields filled in from `place`. */
@@ -65,7 +66,7 @@ export class KonvergeError extends Error {
 
   /** Returns a copy with `details` merged in. */
   with(details: ErrorDetails): KonvergeError {
-    const copy = new KonvergeError(this.code, this.message, { ...this.details, ...withBothFixNames(details) });
+    const copy = new KonvergeError(this.code, this.message, { ...this.details, ...details });
     if (this.stack !== undefined) copy.stack = this.stack;
     return copy;
   }

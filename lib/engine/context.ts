@@ -90,7 +90,6 @@ export function buildContext(
     check,
     inventory,
     failedHosts,
-    lost: failedHosts,
     note: (text, options) => operations.note(masked(text), options),
     template: (name, data) => renderTemplate(dir, name, data, operations),
     secretTemplate: (name, data) => renderSecretTemplate(dir, name, data, operations),

@@ -7,7 +7,6 @@ import type { Context, HostHandle, PreparedStep, Step } from '../play/role.ts';
 import type { AnyResource, Probe } from '../resources/contract.ts';
 import type { Facts, OsFamily } from '../resources/facts/facts.ts';
 import { countScripts } from '../script/sh.ts';
-import { refuseLegacyApply } from './apply-signature.ts';
 import { captureCaller } from './caller.ts';
 import { buildContext, createEnsure } from './context.ts';
 import { createFailureLog, type FailureLog } from './failures.ts';
@@ -176,7 +175,6 @@ function createCollectingEnsure(
   return createEnsure((resources, ensure) =>
     calls.track({ kind: 'ensure', host, caller: captureCaller(ensure) }, async () => {
       assertNoConflicts(resources);
-      for (const resource of resources) refuseLegacyApply(resource);
       collect(resources);
       // Settle later, like a real ensure, so that a missing await is detected.
       await yieldToEventLoop();

@@ -72,7 +72,7 @@ const skipAll = (resources: readonly unknown[]) =>
 
 /** Reads are real. Notes, and the resources for other hosts, are ignored. */
 function buildDryRunContext(context: Context, step: BoundStep, ensure: Context['ensure']): RoleContext {
-  const { host, facts, read, factsOfAll, inventory, failedHosts = new Set<string>() } = context;
+  const { host, facts, read, factsOfAll, inventory, failedHosts } = context;
   const on: Context['on'] = async (name) => ({ ...(await context.on(name)), ensure: createEnsure(skipAll) });
   const operations = { host, facts, read, factsOfAll, ensure, on, note: () => undefined };
   return buildContext({ check: true, inventory, failedHosts }, step, operations);

@@ -3,7 +3,6 @@ import { ipFamily } from '../core/ip.ts';
 import { port } from '../schema/fields.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedProblem } from './problems.ts';
-import { readTimeoutMultiplier } from './timeout-multiplier.ts';
 import type { Origin } from './tree.ts';
 import type { HostEntry, InventoryDefinition, SshSettings } from './types.ts';
 
@@ -36,7 +35,7 @@ export function checkDefinition(
 function* checkHost(name: string, entry: HostEntry, duplicate: string | undefined): Iterable<Diagnostic> {
   const { address, ipv6Address, ssh } = entry;
   const state: string | undefined = entry.state;
-  const multiplier = readTimeoutMultiplier(entry) ?? 1;
+  const multiplier = entry.timeoutMultiplier ?? 1;
   if (!hostNamePattern.test(name))
     yield {
       message: `'${name}' is not a valid host name`,

@@ -51,9 +51,9 @@ function withValue(node: VarTree | undefined, message: string): string {
   return node?.kind === 'leaf' ? `${formatValue(node)}${message.startsWith('is ') ? '' : ':'} ${message}` : message;
 }
 
-/** A custom check sets `params.repeats` if its message and fix quote the value. `mend` is the old name of `fix`. */
+/** A custom check sets `params.repeats` if its message and fix quote the value. */
 function describeCustom(issue: core.$ZodIssueCustom, node: VarTree | undefined): IssueText {
-  const { mend, fix = mend, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
+  const { fix, repeats }: Readonly<Record<string, unknown>> = issue.params ?? {};
   if (repeats === true && node?.kind === 'leaf' && isSensitive(node))
     return { message: issue.message.replaceAll(`'${String(node.value)}'`, formatValue(node)) };
   return { message: issue.message, fix: typeof fix === 'string' ? fix : undefined };

@@ -1,5 +1,5 @@
 import { canonicalAddress } from '../core/ip.ts';
-import { getAtPath, getOwn, isObject, isSameData } from '../core/objects.ts';
+import { getAtPath, getOwn, isObject, isSameData, omitUndefined } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import { parseUrlCredentials } from '../core/url-credentials.ts';
 import { findAmbiguousValues, wrapFreeFormSecrets } from './free-form.ts';
@@ -8,7 +8,6 @@ import type { InventoryLocations } from './locations.ts';
 import { type LocatedNote, type LocatedProblem, listValueProblems } from './problems.ts';
 import { acceptsStringOrNumber, keysAt } from './schema-paths.ts';
 import { encryptedNonSecret, schemaProblems } from './schema-problems.ts';
-import { timeoutFields } from './timeout-multiplier.ts';
 import {
   isCommandLineLiteral,
   type LeafTree,
@@ -92,15 +91,20 @@ export function loadHost<G extends string, V>(
     return { problems: base?.entries.size === 0 ? blameEmptyFile(problems, base) : problems };
   }
   if (key !== undefined) cache.set(key, { ...parsed, hostVars });
-  const { address, ipv6Address, ssh = {}, become = { method: 'auto' }, local = false, state } = entry;
+  const {
+    address,
+    ipv6Address,
+    ssh = {},
+    become = { method: 'auto' },
+    local = false,
+    state,
+    timeoutMultiplier,
+  } = entry;
   const ipv6 = ipv6Address === undefined ? {} : { ipv6Address: canonicalAddress(ipv6Address) };
   const container = entry.container && { container: { ...entry.container, name: entry.container.name ?? address } };
   const host = { name, address, ...ipv6, groups, vars: parsed.vars, ssh, become, local, ...container };
   const { notes } = parsed;
-  return addRoleVars(
-    { host: { ...host, ...(state === undefined ? {} : { state }), ...timeoutFields(entry) }, tree, notes },
-    roleVars,
-  );
+  return addRoleVars({ host: { ...host, ...omitUndefined({ state, timeoutMultiplier }) }, tree, notes }, roleVars);
 }
 
 /** Only their roles validate these vars. `--show-vars`, plans and `--resume` find them among those of the host. */

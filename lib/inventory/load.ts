@@ -1,8 +1,6 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
-import { missingFix } from '../../compat/faults.ts';
 import { errorMessage } from '../core/errors.ts';
-import { readFix } from '../core/fix-option.ts';
 import { getAtPath, omitUndefined } from '../core/objects.ts';
 import type { Pins } from '../core/pins.ts';
 import { attachProject } from '../core/project.ts';
@@ -326,11 +324,10 @@ function locateProblems<V>(
   const problems: LocatedProblem[] = [];
   const notes: LocatedNote[] = [];
   for (const problem of results) {
-    const { path, message, host } = problem;
-    const fix = readFix(problem);
+    const { path, message, host, fix } = problem;
     const origin = findOrigin(problem, loaded, locations);
     const located = { origin, path, message, ...(host === undefined ? {} : { host }) };
-    if (problem.severity === undefined) problems.push({ ...located, fix: fix ?? missingFix() });
+    if (problem.severity === undefined) problems.push({ ...located, fix: fix ?? 'correct this value' });
     else notes.push({ ...located, ...omitUndefined({ fix, faultId: problem.faultId }) });
   }
   return { problems, notes };

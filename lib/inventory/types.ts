@@ -1,10 +1,8 @@
 import type { ZodObject, ZodType } from 'zod';
 import type { Diagnostic } from '../core/errors.ts';
-import type { OptionalFix } from '../core/fix-option.ts';
 import type { IpFamily } from '../core/ip.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Decryptor } from '../secrets/decryptor.ts';
-import type { AddedMethod } from './become-method.ts';
 import type { VaultDecryptor } from './decryption.ts';
 import type { InventoryLocations } from './locations.ts';
 import type { LocatedNote } from './problems.ts';
@@ -43,7 +41,7 @@ export interface SshSettings {
 
 export interface BecomeSettings {
   /** `auto` uses sudo, and `sudosu` runs su through sudo. No method is used if the user is root. */
-  readonly method: 'auto' | 'none' | 'sudo' | AddedMethod<'doas' | 'su' | 'sudosu'>;
+  readonly method: 'auto' | 'none' | 'sudo' | 'doas' | 'su' | 'sudosu';
   /** The user's password for sudo, or root's for su. doas needs a `nopass` rule instead. */
   readonly password?: Secret<string>;
 }
@@ -73,8 +71,6 @@ export interface HostEntry {
   readonly state?: HostState;
   /** Multiplies every timeout for a slow host. A positive integer; default 1. */
   readonly timeoutMultiplier?: number;
-  /** @deprecated Use `timeoutMultiplier`. */
-  readonly patience?: number;
   /** Host vars. They override group vars, and `host_vars/NAME.yaml` overrides them. */
   readonly vars?: Readonly<Record<string, unknown>>;
 }
@@ -93,8 +89,6 @@ export interface HostView<V = unknown> {
   readonly groups: readonly string[];
   readonly state?: HostState;
   readonly timeoutMultiplier?: number;
-  /** @deprecated Use `timeoutMultiplier`. */
-  readonly patience?: number;
   readonly vars: V;
 }
 
@@ -121,9 +115,11 @@ export interface VarsSource<V, M = unknown> {
 }
 
 /** A result of a cross-host check. `path` is the var's path, or empty for the inventory itself. */
-export interface Problem extends OptionalFix {
+export interface Problem {
   readonly path: readonly (string | number)[];
   readonly message: string;
+  /** What the operator can do about it, in the imperative mood. */
+  readonly fix?: string;
   readonly host?: string;
   /** A `note` is printed but does not stop the run. */
   readonly severity?: 'note';
@@ -176,8 +172,6 @@ export interface InventorySource {
   ) => Promise<Pick<InventoryDefinition, 'hosts' | 'groups' | 'source'>>;
   /** Present if vars need facts. Returns the source with those vars of `hosts` evaluated. */
   readonly withFacts?: (hosts: readonly string[], gather: FactsGatherer) => Promise<InventorySource>;
-  /** @deprecated It is no longer set. `loadInventory` calls `complete`. */
-  readonly decrypted?: (decrypt: Decryptor) => Promise<Pick<InventoryDefinition, 'hosts' | 'source'>>;
   /** How the arguments of `-e` are read. */
   readonly commandLine?: CommandLineRules;
   /** Reports where the plays of an Ansible playbook get other vars or connection settings than konverge's roles. */

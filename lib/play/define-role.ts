@@ -1,5 +1,4 @@
 import { type ZodType, z } from 'zod';
-import { asFault } from '../../compat/faults.ts';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError, refused } from '../core/errors.ts';
 import { isCalledByBuiltIn } from '../core/stack.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
@@ -18,21 +17,16 @@ import type {
   PreparedStep,
   RegisteredVars,
   Role,
-  RoleContext,
   RoleDefinition,
   RoleWithoutVars,
   Step,
   StepOptions,
   TaskSelector,
 } from './role.ts';
-import { toRoleContext } from './role-context.ts';
 
 const noVars = z.strictObject({}).optional();
 
-type DefinitionWithoutVars<F extends OsFamily, Tag extends string> = Omit<
-  RoleDefinition<ZodType, F, unknown, Tag>,
-  'vars'
-> & {
+type DefinitionWithoutVars<F extends OsFamily, Tag extends string> = Omit<RoleDefinition<ZodType, F, Tag>, 'vars'> & {
   readonly vars?: undefined;
 };
 
@@ -67,13 +61,12 @@ export function defineRole<F extends OsFamily = OsFamily, Tag extends string = n
  * ```
  */
 export function defineRole<S extends ZodType, F extends OsFamily = OsFamily, Tag extends string = never>(
-  definition: RoleDefinition<S, F, unknown, Tag>,
+  definition: RoleDefinition<S, F, Tag>,
 ): (Record<string, never> extends z.input<S> ? () => Step : unknown) & Role<S>;
 export function defineRole<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F, unknown, string> | DefinitionWithoutVars<F, string>,
+  definition: RoleDefinition<S, F, string> | DefinitionWithoutVars<F, string>,
 ): Role<S> | RoleWithoutVars {
-  const hasVars = (given: typeof definition): given is RoleDefinition<S, F, unknown, string> =>
-    given.vars !== undefined;
+  const hasVars = (given: typeof definition): given is RoleDefinition<S, F, string> => given.vars !== undefined;
   const isBuiltIn = isCalledByBuiltIn(defineRole);
   if (hasVars(definition)) return createRole(definition, isBuiltIn);
   const role = createRole<typeof noVars, F>({ ...definition, vars: noVars }, isBuiltIn);
@@ -85,7 +78,7 @@ const recordedUnless = <V>(isBuiltIn: boolean, prepareStep: Step<V>['prepare']):
   isBuiltIn ? withoutRecording(prepareStep) : prepareStep;
 
 function createRole<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F, unknown, string>,
+  definition: RoleDefinition<S, F, string>,
   isBuiltIn: boolean,
 ): Role<S> {
   const { name, dir, taskTags } = definition;
@@ -150,13 +143,12 @@ export function createStep<V>(
 }
 
 /** @throws Refused if the host is of another OS family */
-function requireFamily<F extends OsFamily>(given: Context, role: string, families?: readonly F[]): FamilyContext<F> {
-  const context = toRoleContext(given);
-  const isSupported = (candidate: RoleContext): candidate is FamilyContext<F> =>
+function requireFamily<F extends OsFamily>(context: Context, role: string, families?: readonly F[]): FamilyContext<F> {
+  const isSupported = (candidate: Context): candidate is FamilyContext<F> =>
     families?.some((family) => family === findFamily(candidate.facts)) ?? true;
   if (isSupported(context)) return context;
-  const { id } = given.facts.os;
-  const family = findFamily(given.facts) ?? 'other';
+  const { id } = context.facts.os;
+  const family = findFamily(context.facts) ?? 'other';
   throw refused(
     `role ${role} supports only the OS family ${families?.join(' or ')}, but this host runs ${id} (${family})`,
     {
@@ -166,7 +158,7 @@ function requireFamily<F extends OsFamily>(given: Context, role: string, familie
 }
 
 function prepare<S extends ZodType, F extends OsFamily>(
-  definition: RoleDefinition<S, F, unknown, string>,
+  definition: RoleDefinition<S, F, string>,
   input: unknown,
   host: HostView,
   inventory: readonly HostView[],
@@ -192,7 +184,7 @@ function prepare<S extends ZodType, F extends OsFamily>(
   }
   reportDroppedVars(name, definition.vars, input, host.vars);
   const vars = parsed.data;
-  const diagnostics = (definition.refuse?.(vars, host, inventory) ?? []).map((refusal) => asFault(name, refusal));
+  const diagnostics = definition.refuse?.(vars, host, inventory) ?? [];
   if (diagnostics.length > 0) throw invalidVars(diagnostics, { host: host.name, role: name });
   return {
     vars,

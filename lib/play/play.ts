@@ -1,4 +1,3 @@
-import { completeStep, type UnconditionalStep } from '../../compat/step.ts';
 import { withGroupTypes } from '../inventory/cluster.ts';
 import type { Cluster, HostSet, HostView, InventoryDefinition, TypedCluster } from '../inventory/types.ts';
 import type { BatchSize } from '../select/batches.ts';
@@ -73,10 +72,10 @@ export interface FinishedRun {
 export function play<V>(
   title: string,
   on: HostSet<V>,
-  steps: readonly (Step<NoInfer<V>> | UnconditionalStep<NoInfer<V>>)[],
+  steps: readonly Step<NoInfer<V>>[],
   options: PlayOptions = {},
 ): Play<V> {
-  return { title, hosts: on.hosts, steps: steps.map(completeStep), options };
+  return { title, hosts: on.hosts, steps, options };
 }
 
 /**

@@ -1,5 +1,5 @@
 import type { input as Input, output as Output, ZodType } from 'zod';
-import type { RequiredFix } from '../core/fix-option.ts';
+import type { Diagnostic } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Ensurable, Outcomes, Probe } from '../resources/contract.ts';
@@ -30,16 +30,14 @@ export interface Context extends HostHandle {
   readonly check: boolean;
   /** All inventory hosts except leaving ones, in order, regardless of `--limit`. */
   readonly inventory: readonly HostView[];
-  /** Optional only so that a hand-built context can omit it. See `RoleContext`. */
-  readonly failedHosts?: ReadonlySet<string>;
-  /** @deprecated Use `failedHosts`. */
-  readonly lost: ReadonlySet<string>;
+  /** The names of the hosts that have failed or been unreachable in this run. */
+  readonly failedHosts: ReadonlySet<string>;
   /** Returns a handle to another inventory host, and connects if necessary. @throws Unreachable */
   readonly on: (host: string) => Promise<HostHandle>;
   /** Returns the facts of these hosts, by default of every host in `inventory`. Connects to all of them. */
   readonly factsOfAll: (hosts?: readonly HostView[]) => Promise<readonly HostFacts[]>;
-  /** Optional only so that a hand-built context can omit it. See `RoleContext`. */
-  readonly use?: (step: Step) => Promise<void>;
+  /** Runs another role on this host, as part of this one: `await use(chrony({ servers }))`. */
+  readonly use: (step: Step) => Promise<void>;
   /** Renders the role's `templates/NAME`. @throws on undefined, null, objects and secrets (use `secretTemplate`) */
   readonly template: (name: string, data: object) => string;
   /** Renders a template that may contain secrets. The result is itself a secret. */
@@ -53,12 +51,7 @@ export interface Context extends HostHandle {
 }
 
 /** The context that a role's `run` receives. */
-export interface RoleContext extends Context {
-  /** The names of the hosts that have failed or been unreachable in this run. */
-  readonly failedHosts: ReadonlySet<string>;
-  /** Runs another role on this host, as part of this one: `await use(chrony({ servers }))`. */
-  readonly use: (step: Step) => Promise<void>;
-}
+export type RoleContext = Context;
 
 /** The context of a role that supports only the OS families `F`. */
 export type FamilyContext<F extends OsFamily> = RoleContext & {
@@ -71,14 +64,7 @@ export type TaskSelector<Tag extends string = string> = (...tags: readonly Tag[]
 /** What the context of a role with `taskTags` has in addition. */
 type TagContext<Tag extends string> = [Tag] extends [never] ? unknown : { readonly isSelected: TaskSelector<Tag> };
 
-/** `Result` is what the body resolves to, which konverge ignores. `defineRole` accepts any. */
-export interface RoleDefinition<
-  S extends ZodType,
-  F extends OsFamily = OsFamily,
-  // oxlint-disable-next-line typescript/no-explicit-any -- programs both return a value from `run` and use it as a Promise<void>
-  Result = any,
-  Tag extends string = never,
-> {
+export interface RoleDefinition<S extends ZodType, F extends OsFamily = OsFamily, Tag extends string = never> {
   /** In kebab-case. It is also the role's tag. */
   readonly name: string;
   /** `import.meta.dirname`, the directory that contains templates/. Needed only if the role has templates. */
@@ -88,14 +74,14 @@ export interface RoleDefinition<
   readonly families?: readonly F[];
   /** The tags of single tasks. Any of them selects the role, which must then ask `isSelected` before every task. */
   readonly taskTags?: readonly Tag[];
-  /** Returns problems beyond the schema, which are reported before the first connection. Strings are deprecated. */
-  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Refusal[];
+  /** Returns problems beyond the schema, which are reported before the first connection. */
+  readonly refuse?: (vars: Output<S>, host: HostView, inventory: readonly HostView[]) => readonly Diagnostic[];
   /**
    * The body of the role. It runs SEVERAL TIMES per host: offline with assumed facts (also with `--validate`), to
    * prefetch probes, against cached probe results, and for real. It must have no side effects outside `ensure`:
    * put work on the controller in `locally`. An early pass may be abandoned at any `await`, without running `finally`.
    */
-  readonly run: (context: FamilyContext<F> & TagContext<Tag>, vars: Output<S>) => Promise<Result>;
+  readonly run: (context: FamilyContext<F> & TagContext<Tag>, vars: Output<S>) => Promise<unknown>;
 }
 
 /** A role with its vars bound, for use in a play. */
@@ -154,6 +140,3 @@ export interface RoleWithoutVars {
   (): Step;
   readonly role: string;
 }
-
-/** What a role's `refuse` may return for one problem. A plain string is deprecated. */
-export type Refusal = ({ readonly message: string } & RequiredFix) | string;

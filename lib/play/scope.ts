@@ -48,7 +48,7 @@ const restrictContext = (context: Context, inventory: readonly HostView[]): Cont
   new Proxy(context, {
     get(target, key) {
       if (key === 'inventory') return inventory;
-      if (key === 'use') return target.use && ((step: Step) => target.use?.(restrictStep(step, inventory)));
+      if (key === 'use') return (step: Step) => target.use(restrictStep(step, inventory));
       return key === 'factsOfAll' ? (hosts = inventory) => target.factsOfAll(hosts) : Reflect.get(target, key);
     },
   });

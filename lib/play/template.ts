@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
-import { deprecated } from '../core/deprecation.ts';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
@@ -71,10 +70,9 @@ function render(request: TemplateRequest, data: object): string {
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
   const text = readEjsTemplate(path);
   if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
-    deprecated(
-      `copying the Jinja tags of the template ${name} as text`,
-      "to render them, pass jinja(vars) from 'konverge/ansible' as its data; to keep them, rename the file",
-    );
+    throw badInput(`template ${name} has Jinja tags, which would be copied as text`, {
+      fix: "to render them, pass jinja(vars) from 'konverge/ansible' as its data; to keep them, rename the file",
+    });
   try {
     const includer: ejs.IncluderCallback = (written, found) => ({ template: readEjsTemplate(found ?? written) });
     return ejs.compile(text, { filename: path, escape, includer, async: false });

@@ -60,6 +60,6 @@ function serialize(data: object): string {
 function serializeError({ code, message, details }: KonvergeError): object {
   const { id, place, ran, said, fix, touched, cause } = details;
   const reason = cause instanceof Error ? cause.message : undefined;
-  // `mend` is the original name of `fix`, and remains part of the schema.
+  // The event schema has the fix under both keys.
   return { code, message, id, place, ran, said, fix, mend: fix, touched, cause: reason };
 }

@@ -1,5 +1,5 @@
 import type { ByteStream } from '../core/byte-stream.ts';
-import type { Diagnostic, KonvergeError } from '../core/errors.ts';
+import { badInput, type Diagnostic, type KonvergeError } from '../core/errors.ts';
 import type { Fault } from '../core/faults.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
@@ -250,18 +250,14 @@ export interface Resource<State, Out = void> {
    * Set if `apply` makes no lasting change. Such a resource is reported as `ok`, and is skipped under `--check`.
    * - `wait`: it only waits for a condition, so other changes on the host can go on meanwhile.
    * - `temporary`: the run reverts its change, or it only fills a cache.
-   *
-   * Any other value is ignored, because a custom resource may have its own field of this name.
    */
-  readonly effect?: 'wait' | 'temporary' | (string & {});
+  readonly effect?: 'wait' | 'temporary';
   /** In a copy of a built-in resource, they are added to those of the original. */
   readonly traits?: ResourceTraits;
   /** The faults in its declaration. `ensure` reports them, so that `acceptNotes` can lift them first. */
   readonly faults?: readonly Fault[];
   /** The ids of the notes and faults that are accepted for this resource. `acceptNotes` sets it. */
   readonly acceptedNotes?: readonly string[];
-  /** @deprecated Use `effect`. */
-  readonly gate?: boolean;
   /** Set if `apply` changes nothing on the host itself, so that changes which other hosts make there need not wait. */
   readonly concurrent?: boolean;
   /** The artifacts that `apply` may download. */
@@ -272,11 +268,13 @@ export interface Resource<State, Out = void> {
 // result of its own probe.
 export type AnyResource = Resource<unknown, unknown>;
 
-/** What the resource's `apply` does. `gate: false` on a copy of a wait makes it a change. */
-export function effectOf({ effect, gate }: AnyResource): 'change' | 'wait' | 'temporary' {
-  if (gate === false) return 'change';
-  if (effect === 'temporary') return 'temporary';
-  return effect === 'wait' || gate === true ? 'wait' : 'change';
+/** What the resource's `apply` does. @throws BadInput for an unknown `effect`, which would hide a change */
+export function effectOf({ kind, id, effect }: AnyResource): 'change' | 'wait' | 'temporary' {
+  if (effect === undefined) return 'change';
+  if (['wait', 'temporary'].includes(effect)) return effect;
+  throw badInput(`${kind} ${id}: unknown effect '${effect}'`, {
+    fix: "use 'wait' or 'temporary', or leave it out for a lasting change",
+  });
 }
 
 export type Outcome<Out> =

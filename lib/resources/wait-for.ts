@@ -1,5 +1,4 @@
 import { timedOut } from '../core/errors.ts';
-import { type RequiredFix, readFix } from '../core/fix-option.ts';
 import { redact } from '../core/secret.ts';
 import { concurrentCheck } from '../script/batch.ts';
 import { withExitMarker } from '../script/capture.ts';
@@ -11,15 +10,16 @@ import { type ExecOptions, execution } from './exec-options.ts';
 import { kindWithTraits } from './traits.ts';
 import { type ConditionState, conditionDidNotLast, conditionProbe } from './unless.ts';
 
-export type WaitForOptions = RequiredFix &
-  Omit<ExecOptions, 'stdin'> & {
-    /** A read-only check that exits 0 once the condition holds. Its last output is shown on a timeout. */
-    readonly until: Script;
-    /** The maximum time to wait. A check that is still running then is stopped. With 0, it runs once. */
-    readonly seconds: number;
-    /** The polling interval in seconds. Default: 1. */
-    readonly every?: number;
-  };
+export interface WaitForOptions extends Omit<ExecOptions, 'stdin'> {
+  /** A read-only check that exits 0 once the condition holds. Its last output is shown on a timeout. */
+  readonly until: Script;
+  /** The maximum time to wait. A check that is still running then is stopped. With 0, it runs once. */
+  readonly seconds: number;
+  /** The polling interval in seconds. Default: 1. */
+  readonly every?: number;
+  /** What the operator can do after a timeout, in the imperative mood. */
+  readonly fix: string;
+}
 
 const timeoutExitCode = 64;
 const exitMarker = 'konverge-until-exit-';
@@ -42,7 +42,6 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
     ...kindWithTraits('gate', { notConverged: conditionDidNotLast }),
     id,
     effect: 'wait',
-    gate: true,
     probe: exec.withSecrets(limitedProbe(exec.check(until), exec.readOnly(until), seconds)),
     diff(state, prior) {
       // A probe has little time, so it cannot confirm a slow check. A check with secrets, such as a login, need not pass twice.
@@ -60,7 +59,7 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
       if (result.code === 0) return;
       const output = redact(result.stderr.toString('utf8').trim());
       throw timedOut(`${result.stdout.toString('utf8').trim().split('\n').at(-1)} waiting for: ${id}`, {
-        fix: `${readFix(options)}; for a slow host, raise \`timeoutMultiplier\` in hosts.ts`,
+        fix: `${options.fix}; for a slow host, raise \`timeoutMultiplier\` in hosts.ts`,
         ran: until.text.trim(),
         touched: false,
         ...(output === '' ? {} : { said: output }),

@@ -27,8 +27,6 @@ export interface ExecutedScript {
 
 export interface RunResult {
   readonly appliedChanges: readonly AppliedChange[];
-  /** @deprecated Use `appliedChanges`. */
-  readonly deeds: readonly AppliedChange[];
   /** The notes of the role, of its resources and of the project. */
   readonly notes: readonly string[];
   /** With the option `playbook`: what its earlier runs declared, this one does not, and is still on the host. */
@@ -62,7 +60,6 @@ export function createRecorder(): Recorder {
   return {
     result: {
       appliedChanges,
-      deeds: appliedChanges,
       notes,
       said: () => appliedChanges.map(({ host, name }) => `${host}: ${name}`),
     },

@@ -24,8 +24,6 @@ export interface RunOptions {
   readonly playbook?: string;
   /** Hosts that count as having failed earlier in the run. */
   readonly failedHosts?: readonly string[];
-  /** @deprecated Use `failedHosts`. */
-  readonly lost?: readonly string[];
 }
 
 /** Hosts to run roles on. The inherited fields cover all runs so far, including failed ones. */
@@ -101,7 +99,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
       const run: ScheduledRun = {
         check,
         inventory: hosts,
-        failedHosts: new Set(options.failedHosts ?? options.lost),
+        failedHosts: new Set(options.failedHosts),
         pool,
         probeCache: createProbeCache(),
         history: new Map(),

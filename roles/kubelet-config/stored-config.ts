@@ -69,6 +69,7 @@ const storedConfigProbe = (api: ApiServer): Probe<string> =>
 const storedConfig = (after: string, api: ApiServer): Resource<string> => ({
   kind: 'command',
   id: 'ConfigMap kubelet-config',
+  traits: { hasFreeId: true },
   probe: storedConfigProbe(api),
   diff: (before) => (before === after ? [] : [{ path: 'kubelet', to: 'update content', text: { before, after } }]),
   async apply(host) {

@@ -47,7 +47,7 @@ async function approveRequests(context: Context, vars: KubeletServingVars): Prom
   if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
   // A host that has failed in this run must not fail the control-plane node too.
-  const nodes = vars.nodes.map((node) => (context.failedHosts?.has(node.name) ? { ...node, required: false } : node));
+  const nodes = vars.nodes.map((node) => (context.failedHosts.has(node.name) ? { ...node, required: false } : node));
   await context.ensure(servingCertificatesApproved(nodes, api));
   for (const { node, name } of await context.read(unexpectedRequestsProbe(nodes, api))) {
     context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);

@@ -148,6 +148,7 @@ function managedRepoFile(
   return {
     kind,
     id,
+    traits: { paths: 'write' },
     probe: {
       script: lines(
         sh`cat ${sources} 2>/dev/null; printf '\n%s\n' ${conflictsSeparator}`,

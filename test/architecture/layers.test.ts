@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { roleNames } from '../../scripts/roles.ts';
 import { findCycles } from './cycles.ts';
 import { importsOf, root, sourceDirs, sources, specifiers, valueImportsOf } from './imports.ts';
-import { compatHooks, findViolation } from './layers.ts';
+import { findViolation } from './layers.ts';
 
 const files = [...sources(sourceDirs), 'hosts.ts'];
 
@@ -18,14 +18,6 @@ test('every import respects the layers', () => {
   );
   expect(violations).toEqual([]);
   expect(files.length).toBeGreaterThan(10);
-});
-
-test('at most five files below the entry points import compat/, and the list names no other', () => {
-  const importers = files.filter(
-    (file) => !/^(?:entries|compat)\//.test(file) && importsOf(file).some((target) => target.startsWith('compat/')),
-  );
-  expect(importers).toEqual(compatHooks);
-  expect(importers.length).toBeLessThanOrEqual(5);
 });
 
 test('the top level has at most 15 folders beside those of git and GitHub', () => {
@@ -101,7 +93,6 @@ test.each([
   ['lib/cli/main.ts', 'lib/index.ts'],
   ['lib/cli/main.ts', 'listr2'],
   ['lib/cli/main.ts', 'node-ssh'],
-  ['lib/cli/main.ts', 'compat/exports/konverge.ts'],
   ['lib/report/live.ts', 'zx'],
   ['lib/core/errors.ts', 'lib/resources/contract.ts'],
   ['lib/migrations/former-values.ts', 'lib/resources/contract.ts'],
@@ -110,7 +101,6 @@ test.each([
   ['roles/chrony/index.ts', 'ejs'],
   ['roles/chrony/index.ts', 'entries/cluster.ts'],
   ['roles/restore/index.ts', 'roles/etcd/install.ts'],
-  ['roles/chrony/index.ts', 'compat/faults.ts'],
   ['roles/restore/index.ts', 'roles/etcd/internal.ts'],
   ['cluster/vars.ts', 'roles/sysctl/vars.ts'],
   ['commands/status/snapshot.ts', 'roles/verify/data-plane/index.ts'],
@@ -146,7 +136,6 @@ test.each([
   ['cluster/vars.ts', 'roles/chrony/index.ts'],
   ['commands/rotate-ca/etcd.ts', 'roles/etcd/internal.ts'],
   ['lib/index.ts', 'lib/resources/file.ts'],
-  ['entries/konverge.ts', 'compat/exports/konverge.ts'],
   ['lib/cli/main.ts', 'lib/connection/ssh.ts'],
   ['lib/connection/target.ts', 'lib/inventory/types.ts'],
   ['lib/report/live.ts', 'listr2'],

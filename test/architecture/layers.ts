@@ -27,7 +27,7 @@ const base = ['lib/migrations', 'lib/schema', 'lib/script', 'lib/core'];
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'hosts.ts': ['entries'],
   playbooks: ['hosts.ts', 'entries'],
-  entries: ['applications', 'commands', 'cluster', 'roles', 'kube', ...libLayers],
+  entries: ['compat', 'applications', 'commands', 'cluster', 'roles', 'kube', ...libLayers],
   compat: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
   commands: ['applications', 'cluster', 'roles', 'kube', ...libLayers],
   cluster: ['roles', 'kube', 'lib'],
@@ -38,15 +38,6 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'lib/inventory': ['lib/secrets', ...base],
   'lib/report': ['lib/resources', ...base],
 };
-
-/** The only files, apart from the entry points, that import compat/. An alias cannot do what they call. */
-export const compatHooks: readonly string[] = [
-  'lib/cli/execute.ts',
-  'lib/inventory/load.ts',
-  'lib/play/define-role.ts',
-  'lib/play/play.ts',
-  'lib/resources/files/directory.ts',
-];
 
 /** Each of these packages is imported by one module, so that it can be replaced in one place. */
 const packageOwners: Readonly<Record<string, string | readonly string[]>> = {
@@ -81,10 +72,6 @@ export function findViolation(file: string, target: string): string | undefined 
   const roleViolation = to === 'roles' ? findRoleViolation(file, target) : undefined;
   if (roleViolation !== undefined) return roleViolation;
   if (from === to) return from === 'cluster' ? findClusterViolation(file, target) : undefined;
-  if (to === 'compat') {
-    const isHook = compatHooks.includes(file) && !target.startsWith('compat/exports/');
-    return from === 'entries' || isHook ? undefined : 'only entry points and the listed hooks import deprecated forms';
-  }
   return (allowedImports[from] ?? []).includes(to) ? undefined : `${from} must not import ${to}`;
 }
 

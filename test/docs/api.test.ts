@@ -1,6 +1,4 @@
 import { expect, it } from 'vitest';
-import * as deprecatedKonverge from '../../compat/exports/konverge.ts';
-import * as deprecatedTesting from '../../compat/exports/testing.ts';
 import * as ansible from '../../entries/ansible.ts';
 import * as certificates from '../../entries/certificates.ts';
 import * as cluster from '../../entries/cluster.ts';
@@ -14,14 +12,14 @@ import { read } from '../architecture/imports.ts';
 const sections = read('docs/reference/api.md').split('\n## ');
 
 it.each([
-  ['konverge', konverge, deprecatedKonverge],
+  ['konverge', konverge, {}],
   ['konverge/ansible', ansible, {}],
   ['konverge/cluster', cluster, {}],
   ['konverge/kubernetes', kubernetes, {}],
   ['konverge/postgres', postgres, {}],
   ['konverge/mysql', mysql, {}],
   ['konverge/certificates', certificates, {}],
-  ['konverge/testing', testing, deprecatedTesting],
+  ['konverge/testing', testing, {}],
 ])('the API reference mentions every value of %s that is not deprecated', (entryPoint, exported, deprecated) => {
   const section = sections.find((text) => text.startsWith(`${entryPoint}\n`)) ?? '';
   const names = Object.keys(exported).filter((name) => !(name in deprecated));

@@ -17,8 +17,8 @@ it('resources are recognized by their type', () => {
   const names = listResources().map(({ name }) => name);
   // With a plain result, overloads, an alias of Resource, a subtype of it, as a constant, and from another entry point.
   expect(names).toEqual(expect.arrayContaining(['file', 'download', 'cronJob', 'user', 'archive', 'waitForRollout']));
-  // A probe, a script and a deprecated alias.
-  expect(names.filter((name) => ['stat', 'removal', 'gate'].includes(name))).toEqual([]);
+  // A probe and a script.
+  expect(names.filter((name) => ['stat', 'removal'].includes(name))).toEqual([]);
 });
 
 it('each resource and each function that defines a project has a description and an example that calls it', () => {

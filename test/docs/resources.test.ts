@@ -55,7 +55,6 @@ const objectTypes = new Map(
 );
 
 function listMembers(name: string | undefined): readonly string[] {
-  if (name === 'RequiredFix') return ['fix'];
   const type = objectTypes.get(name);
   return type === undefined ? [] : [...type.members, ...type.parents.flatMap(listMembers)];
 }

@@ -164,7 +164,7 @@ export const samples = {
   ],
   userAbsent: [['demo', {}]],
   userInfo: [['demo']],
-  waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait', mend: 'wait' }]],
+  waitFor: [['demo', { ...job, shell: 'bash', until: sh`:`, seconds: 1, fix: 'wait' }]],
   withRollback: [[]],
   yamlKeys: [[path, keys]],
 } as const;

@@ -176,7 +176,6 @@ const notSent = [
   'fetch.1.to',
   'fetch.1.into',
   'fetch.1.host.name',
-  'waitFor.1.mend',
   'helmRelease.1.apiVersions.0',
   'precondition.2.probe.key',
   ...['command', 'commandOnce'].flatMap((name) => [

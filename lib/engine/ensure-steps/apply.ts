@@ -2,7 +2,6 @@ import { runKeepingResult } from '../../connection/kept-result.ts';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { effectOf, type Outcome } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
-import { guardPriorChanges } from '../apply-signature.ts';
 import { forResource } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
@@ -75,9 +74,7 @@ async function applyWithRetry(
   Object.assign(writer, runAccess(context, item));
 
   try {
-    const out = await forResource(resource, () =>
-      resource.apply(writer, state, guardPriorChanges(resource, prior, state)),
-    );
+    const out = await forResource(resource, () => resource.apply(writer, state, prior));
     const outcome = effectOf(resource) !== 'change' ? unchanged : ({ status: 'changed', out } as const);
     try {
       if (item.probeError === undefined) setStates(toReprobe, writer.states() ?? (await reprobe(context, probed)));

@@ -1,6 +1,5 @@
 import type { KonvergeError } from '../../core/errors.ts';
 import type { AnyResource } from '../../resources/contract.ts';
-import { refuseLegacyApply } from '../apply-signature.ts';
 import { refusalOf } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { findChangesForRoot, predictChanges, type UnprivilegedUser } from '../without-root.ts';
@@ -9,7 +8,6 @@ import { type EnsureCall, type EnsureContext, type Item, resourcesOf } from './c
 /** Stops the host if any resource of the call cannot be applied, before the first one is. */
 export async function throwIfAnyRefused(call: EnsureCall): Promise<void> {
   const { context, items } = call;
-  for (const item of items) refuseLegacyApply(item.resource, item);
   for (const item of items) throwIfRefused(context, item);
   if (context.unprivileged !== undefined) await refuseChangesForRoot(call, context.unprivileged);
 }

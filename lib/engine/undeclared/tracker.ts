@@ -92,10 +92,6 @@ const mayStay = ({ acceptedNotes = [] }: AnyResource): boolean => acceptedNotes.
 
 /** A role may declare less if it learns that another host is down, or that this is a dry run. */
 function watchContext(context: RoleContext, onIncomplete: () => void, onUncertain: () => void): RoleContext {
-  const readFailedHosts = (): RoleContext['failedHosts'] => {
-    if (context.failedHosts.size > 0) onIncomplete();
-    return context.failedHosts;
-  };
   return {
     ...context,
     get check() {
@@ -103,10 +99,8 @@ function watchContext(context: RoleContext, onIncomplete: () => void, onUncertai
       return context.check;
     },
     get failedHosts() {
-      return readFailedHosts();
-    },
-    get lost() {
-      return readFailedHosts();
+      if (context.failedHosts.size > 0) onIncomplete();
+      return context.failedHosts;
     },
     async factsOfAll(hosts) {
       const all = await context.factsOfAll(hosts);

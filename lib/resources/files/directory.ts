@@ -1,4 +1,3 @@
-import { systemDirectory } from '../../../compat/system-directory.ts';
 import { badInput } from '../../core/errors.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { type Script, sh } from '../../script/sh.ts';
@@ -32,7 +31,8 @@ import { restoreLabel } from './selinux.ts';
  * Manages a directory's mode (default 0755) and owner (default root:root), but not its contents. Missing parents are
  * created with mode 0755. Root's symlink to a directory is followed, because data directories are often moved to another
  * disk that way. Any other file type, or a symlink to a system directory, is refused.
- * @throws BadInput if a mode or owner is set for a system directory such as `/etc`, since other software relies on them
+ * A system directory such as `/opt` is only created if it is missing.
+ * @throws BadInput if a mode or owner is set for a system directory, since other software relies on them
  * @example
  * ```ts
  * await ensure(directory('/srv/shop', { owner: 'shop', mode: 0o750 }));
@@ -86,6 +86,15 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     },
   });
 }
+
+/** Creates the directory if it is missing, and otherwise leaves its owner and mode as they are. */
+const systemDirectory = (path: string, resource: Resource<PathState>): Resource<PathState> => ({
+  ...resource,
+  diff: (state, prior) => (state.type === 'directory' ? [] : resource.diff(state, prior)),
+  async apply(host) {
+    await host.run(sh`umask 022 && mkdir -p ${path}`, { what: `create directory ${path}` });
+  },
+});
 
 /** Later changes are reverted first, so the files that they have added are gone by then. */
 function undoDirectory(path: string, state: PathState): Undo {

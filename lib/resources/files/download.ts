@@ -51,15 +51,6 @@ export interface DownloadOptions extends FetchSource {
 }
 
 /**
- * Has no effect on a call. In `Parameters<typeof download>`, where `Sum` is unknown, programs of earlier releases both
- * read `sha256` as a string and set it to `false`.
- */
-export interface GivenChecksum<Sum> {
-  // oxlint-disable-next-line typescript/no-explicit-any -- no other type allows both
-  readonly sha256: unknown extends Sum ? any : Sum;
-}
-
-/**
  * Downloads a file with the host's curl or wget. Data is written to `.NAME.konverge.SHA.part` in
  * the same directory, where a later run resumes it, and is renamed into place only if the checksum matches.
  * @throws BadInput for a URL that is not http(s) or an invalid sha256
@@ -70,7 +61,6 @@ export interface GivenChecksum<Sum> {
  * await ensure(download('/usr/local/bin/tool', { urls, sha256, mode: 0o755 }));
  * ```
  */
-export function download<Sum>(path: string, options: DownloadOptions & GivenChecksum<Sum>): Resource<FileState>;
 export function download(path: string, options: DownloadOptions): Resource<FileState> {
   return buildDownload(path, options, { hasReceipt: true });
 }

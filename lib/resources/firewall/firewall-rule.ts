@@ -44,12 +44,8 @@ export interface FirewallRuleAbsentOptions {
 export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
   /** `deny` drops packets, and `reject` answers them with an error. Both take precedence over `allow`, the default. */
   readonly action?: 'allow' | 'deny' | 'reject';
-  /**
-   * With `allow`, `true` rejects a client from its sixth connection within 30 seconds. Only ufw has this.
-   * No other value has an effect, and one such as `6` gets a note.
-   */
-  // oxlint-disable-next-line typescript/no-explicit-any -- programs both read it as a boolean and pass a `limit` of their own type
-  readonly limit?: any;
+  /** With `allow`, rejects a client from its sixth connection within 30 seconds. Only ufw has this. */
+  readonly limit?: boolean;
 }
 
 /**
@@ -62,32 +58,22 @@ export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
  * ```
  */
 export function firewallRule(port: string, options: FirewallRuleOptions = {}): Resource<FirewallState> {
-  const { action = 'allow', firewall } = options;
+  const { action = 'allow', limit = false, firewall } = options;
   const title = `firewallRule ${port}`;
   if (!['allow', 'deny', 'reject'].includes(action)) {
     const fix = "use 'allow', 'deny' or 'reject'; for a rate limit, set limit: true";
     throw badInput(`${title}: unknown action '${action}'`, { fix });
   }
+  if (typeof limit !== 'boolean')
+    throw badInput(`${title}: limit is not a boolean`, { fix: 'use true or false; the rate cannot be changed' });
 
-  const isLimited = options.limit === true && action === 'allow';
+  const isLimited = limit && action === 'allow';
   if (isLimited && firewall === 'firewalld') throw badInput(`${title}: ${noLimit.message}`, { fix: noLimit.fix });
 
   const effect = { action, ...(isLimited && { isLimited }) };
   const rule = { ...toRule(title, port, options), ...effect };
-  return ruleResource('firewallRule', rule, firewall, describeIgnoredLimit(rule, options.limit));
+  return ruleResource('firewallRule', rule, firewall);
 }
-
-/** This is no error, because a wrapper that is older than the option may pass on a `limit` of its own. */
-function describeIgnoredLimit(rule: Rule, limit: unknown): string | undefined {
-  if (rule.isLimited === true || !limit) return undefined;
-  const fix =
-    rule.action === 'allow'
-      ? 'remove it, or with ufw set it to true'
-      : 'remove it, because the rule blocks all of this traffic';
-  return `${formatId(rule)}: \`limit\` has no effect; ${fix}`;
-}
-
-const ignoredLimitId = 'firewall-limit-ignored';
 
 /** The limit of a rich rule counts all clients together, so one of them could lock out the others. */
 const noLimit = {
@@ -142,12 +128,7 @@ interface WithRule {
 /** Returns undefined unless the resource is a `firewallRule` or a `firewallRuleAbsent`. */
 export const ruleOf = (resource: AnyResource & WithRule): Rule | undefined => resource[ruleKey];
 
-function ruleResource(
-  kind: string,
-  rule: Rule,
-  firewall: Firewall,
-  ignoredLimit?: string,
-): Resource<FirewallState> & WithRule {
+function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> & WithRule {
   const id = formatId(rule);
   const action = actionOf(rule);
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
@@ -156,10 +137,7 @@ function ruleResource(
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: firewallProbe((state) => [
-      ...withId(ignoredLimitId, ignoredLimit === undefined ? [] : [ignoredLimit]),
-      ...listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall)),
-    ]),
+    probe: firewallProbe((state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall))),
     diff(state): readonly Change[] {
       const plan = planFor(state, rule, firewall);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];
@@ -167,10 +145,7 @@ function ruleResource(
       const condition = plan.endsLogin ? { dependsOn: 'an earlier rule that admits this SSH login' } : {};
       return plan.steps.map(({ what }) => ({ path: what, ...condition }));
     },
-    explain(host, changes, run) {
-      // The probe's notes follow the change, which `--check` does not make.
-      if (run?.check === true && ignoredLimit !== undefined) host.note?.(ignoredLimit, ignoredLimitId);
-
+    explain(host, changes) {
       const fix = 'to keep it, set limit: true with ufw, and remove this rule with firewalld';
       if (changes.some(({ path }) => path.includes(withoutLimit)))
         host.note?.(`${id}: this rule ends the rate limit that the host has for it; ${fix}`, 'firewall-limit-removed');

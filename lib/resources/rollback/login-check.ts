@@ -1,7 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
 import type { AnyResource, Resource } from '../contract.ts';
-import { type ConditionState, conditionProbe } from '../unless.ts';
+import { type ConditionState, conditionDidNotLast, conditionProbe } from '../unless.ts';
 
 export interface LoginCheckOptions {
   /** The SSH port after the change. Default: that of an earlier check, or of the host. */
@@ -35,6 +35,7 @@ export function loginCheck(options: LoginCheckOptions = {}): Resource<ConditionS
     kind: 'gate',
     id: 'a new login works',
     effect: 'wait',
+    traits: { notConverged: conditionDidNotLast },
     probe: conditionProbe(sh`:`),
     diff: ({ satisfied }) => (satisfied ? [] : [{ path: 'log in' }]),
     apply: () => Promise.resolve(),

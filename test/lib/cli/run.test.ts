@@ -247,11 +247,14 @@ test('a run that cannot start is a failure in the JUnit report', async () => {
   expect(readFileSync(junit, 'utf8')).toMatch(/<testsuites .* failures="1"[^]*nobody/);
 });
 
-test('a resource with its own field `effect` counts as a change', async () => {
+test('a resource with an unknown effect is refused before its change', async () => {
   const options = await createProject();
-  const book = bookOf(({ ensure }) => ensure({ ...touch(join(options.project, 'done')), effect: 'NoSchedule' }));
-  expect(await run(book, { ...options, check: true, exitCode: true })).toMatchObject({ exitCode: 5 });
-  expect(await run(book, options)).toMatchObject({ changes: [{ status: 'changed' }] });
+  const path = join(options.project, 'done');
+  const book = bookOf(({ ensure }) => ensure({ ...touch(path), effect: 'NoSchedule' }));
+  const result = await run(book, options);
+  expect(result).toMatchObject({ ok: false, changes: [] });
+  expect(JSON.stringify(result)).toContain("unknown effect 'NoSchedule'");
+  expect(existsSync(path)).toBe(false);
 });
 
 test.each(['run-start', 'run-end'])('rejects if an async listener fails at %s', async (failing) => {

@@ -61,7 +61,7 @@ test('--check reports that a resource may change after an earlier one has undone
 
 test("--check reports that a package's default configuration may be removed", async () => {
   const web = await sandboxHost();
-  const install = { ...work(), kind: 'pkg', id: 'nginx' };
+  const install = { ...work(), kind: 'pkg', id: 'nginx', traits: { installsPackages: true } };
   const role = tasks('nginx', ({ ensure }) =>
     ensure(install, absent('/etc/nginx/sites-enabled/none'), absent('/var/lib/none')),
   );

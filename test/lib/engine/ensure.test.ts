@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { interrupted, KonvergeError, refused } from '../../../lib/core/errors.ts';
 import { type EnsureContext, ensureAll } from '../../../lib/engine/ensure.ts';
 import { command } from '../../../lib/resources/command.ts';
-import type { AnyResource, Resource } from '../../../lib/resources/contract.ts';
+import type { AnyResource, Resource, Writer } from '../../../lib/resources/contract.ts';
 import { precondition } from '../../../lib/resources/precondition.ts';
 import { waitFor } from '../../../lib/resources/wait-for.ts';
 import { sh } from '../../../lib/script/sh.ts';
@@ -247,7 +247,7 @@ describe('ensure', () => {
   });
 
   it('never counts a wait as a change, and does not wait with --check', async () => {
-    const gate = text('g', 'open', { gate: true });
+    const gate = text('g', 'open', { effect: 'wait' });
     await ensureAll(context({ check: true }), [gate]);
     expect(existsSync(join(dir, 'g'))).toBe(false);
     await ensureAll(context(), [gate]);
@@ -255,8 +255,17 @@ describe('ensure', () => {
     expect(read('g')).toBe('open');
   });
 
+  it('applies a resource whatever the names of its parameters', async () => {
+    const apply = async (host: Writer, changes: string) => {
+      await host.run(sh`printf %s1 ${changes} > ${join(dir, 'a')}`);
+      return changes;
+    };
+    await ensureAll(context(), [text('a', '1', { apply })]);
+    expect(reports).toEqual(['a changed']);
+  });
+
   it('does not probe a wait with --check', async () => {
-    const unknown = { ...text('g', 'open', { gate: true }), probe: { script: sh`exit 1`, parse: String } };
+    const unknown = { ...text('g', 'open', { effect: 'wait' }), probe: { script: sh`exit 1`, parse: String } };
     await ensureAll(context({ check: true }), [text('a', '1'), unknown, text('b', '2')]);
     expect(reports).toEqual(['a would-change', 'g ok', 'b would-change']);
     await expect(ensureAll(context(), [unknown])).rejects.toMatchObject({ code: 'ProbeFailed' });

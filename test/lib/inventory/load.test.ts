@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import { KonvergeError } from '../../../lib/core/errors.ts';
 import { isSecret, reveal } from '../../../lib/core/secret.ts';
@@ -240,19 +240,13 @@ describe('hosts and groups', () => {
     expect(await rejectionMessage(loadFromFolder(createInventoryFolder({}), empty))).toContain('there are no hosts');
   });
 
-  test('sets timeoutMultiplier under both names, and warns only about the deprecated key patience', async () => {
-    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {});
-    onTestFinished(() => warn.mockRestore());
-    const loadHost = async (keys: Pick<HostEntry, 'timeoutMultiplier' | 'patience'>) => {
+  test('keeps a valid timeoutMultiplier, and refuses another', async () => {
+    const loadHost = async (keys: Pick<HostEntry, 'timeoutMultiplier'>) => {
       const hosts = { a: { address: '10.0.0.1', ...keys } };
       return (await loadFromFolder(createInventoryFolder({}), { vars: definition.vars, hosts, groups: {} })).hosts[0];
     };
-    expect(await loadHost({ timeoutMultiplier: 3 })).toMatchObject({ timeoutMultiplier: 3, patience: 3 });
-    expect(warn).not.toHaveBeenCalled();
-    expect(await loadHost({ patience: 5 })).toMatchObject({ timeoutMultiplier: 5, patience: 5 });
-    expect(warn.mock.calls).toEqual([[expect.stringMatching(/patience.*timeoutMultiplier/), 'DeprecationWarning']]);
-    expect(await loadHost({ timeoutMultiplier: 3, patience: 5 })).toMatchObject({ timeoutMultiplier: 3, patience: 3 });
-    expect(await rejectionMessage(loadHost({ patience: 0 }))).toContain('timeoutMultiplier 0 is not');
+    expect(await loadHost({ timeoutMultiplier: 3 })).toMatchObject({ timeoutMultiplier: 3 });
+    expect(await rejectionMessage(loadHost({ timeoutMultiplier: 0 }))).toContain('timeoutMultiplier 0 is not');
   });
 
   test('keeps ssh and become settings, and fills in defaults', async () => {

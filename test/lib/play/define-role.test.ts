@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { host } from '../../../entries/testing.ts';
+import { host, planRole } from '../../../entries/testing.ts';
 import { collectFaults, takeFaults } from '../../../lib/core/faults.ts';
 import { currentRun, inNewRun } from '../../../lib/core/run.ts';
 import { defineRole, type Step, z } from '../../../lib/index.ts';
@@ -79,4 +79,16 @@ describe('a var that the schema drops', () => {
       }),
     );
   });
+});
+
+test("the error for invalid vars has the fix from the role's refuse, or from the params of a zod check", async () => {
+  const size = z.int().refine((value) => value > 0, { error: 'too small', params: { fix: 'raise it' } });
+  const role = defineRole({
+    name: 'r',
+    vars: z.strictObject({ size }),
+    refuse: () => [{ message: 'no', fix: 'do this' }],
+    run: async () => {},
+  });
+  await expect(async () => planRole(role({ size: 1 }))).rejects.toMatchObject({ details: { fix: 'do this' } });
+  await expect(async () => planRole(role({ size: 0 }))).rejects.toMatchObject({ details: { fix: 'raise it' } });
 });

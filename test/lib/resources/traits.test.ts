@@ -6,13 +6,11 @@ import { traitsOf } from '../../../lib/resources/traits.ts';
 
 const site = k.file('/etc/site.conf', { content: 'a' });
 const migrate = k.command('migrate', { run: k.sh`a`, unless: k.sh`b` });
-const { kind, id, probe, evidence } = site;
 
 it.each<[string, k.AnyResource]>([
   ['another kind', { ...site, kind: 'vhost' }],
   ['a further trait', { ...site, traits: { needsStamp: true } }],
   ['another kind and a further trait', { ...site, kind: 'vhost', traits: { needsStamp: true } }],
-  ['only some fields', { kind, id, probe, ...(evidence && { evidence }), diff: () => [], apply: async () => {} }],
 ])('rolls back a copy of a file with %s', (_, copy) => {
   expect(restorablePaths(copy)).toEqual(['/etc/site.conf']);
 });

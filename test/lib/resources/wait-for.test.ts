@@ -65,7 +65,7 @@ describe.each(shells)('waitFor under %s', (shell) => {
   });
 });
 
-it('waitFor is marked as a gate and reports no change once the condition holds', () => {
+it('waitFor is marked as a wait and reports no change once the condition holds', () => {
   const resource = waitFor('x', { until: sh`true`, seconds: 1, fix: 'x' });
-  expect([resource.gate, resource.diff({ satisfied: true }, noPriorChanges)]).toEqual([true, []]);
+  expect([resource.effect, resource.diff({ satisfied: true }, noPriorChanges)]).toEqual(['wait', []]);
 });

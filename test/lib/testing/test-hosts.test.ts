@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { z } from 'zod';
 import { fakeHosts, host } from '../../../entries/testing.ts';
-import { defineRole, type Resource, sh } from '../../../lib/index.ts';
+import { defineRole, type Resource, sh, tasks } from '../../../lib/index.ts';
 
 const unit: Resource<string> = {
   kind: 'thing',
@@ -27,4 +27,10 @@ it.each([
   const fake = fakeHosts({ hosts: [host('a', '10.0.0.1')], answer: () => 'state' });
   const { appliedChanges } = await fake.run(role({}), 'a', { check });
   expect(appliedChanges.map(({ changes }) => changes[0]?.dependsOn)).toEqual([dependsOn]);
+});
+
+it('gives the role the hosts of the option failedHosts', async () => {
+  const step = tasks('list', async ({ note, failedHosts }) => note([...failedHosts].join()));
+  const hosts = fakeHosts({ hosts: [host('a', '192.0.2.1'), host('b', '192.0.2.2')], answer: () => '' });
+  expect((await hosts.run(step, 'a', { failedHosts: ['b'] })).notes).toEqual(['b']);
 });

@@ -61,10 +61,14 @@ test('ansible_managed comes from ansible.cfg', () => {
   expect(() => render('{{ ansible_managed }}')).toThrow('a placeholder');
 });
 
-test('without jinja(), the tags stay text as in earlier releases, with a warning', () => {
-  const warn = vi.spyOn(process, 'emitWarning').mockImplementationOnce(() => {});
-  expect(renderTemplate(roleWith('{{ a }}'), 'a.j2', { a: 1 })).toBe('{{ a }}');
-  expect(warn).toHaveBeenCalledWith(expect.stringContaining('pass jinja(vars)'), 'DeprecationWarning');
+test('without jinja(), a .j2 file with tags is bad input, and one without tags is text', () => {
+  expect(() => renderTemplate(roleWith('{{ a }}'), 'a.j2', { a: 1 })).toThrow(
+    expect.objectContaining({
+      code: 'BadInput',
+      details: expect.objectContaining({ fix: expect.stringContaining('pass jinja(vars)') }),
+    }),
+  );
+  expect(renderTemplate(roleWith('a { b }'), 'a.j2', {})).toBe('a { b }');
 });
 
 test.each([

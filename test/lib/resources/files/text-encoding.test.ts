@@ -1,6 +1,5 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { mountPoint } from '../../../../compat/mount-point.ts';
 import type { AnyResource, Writer } from '../../../../lib/resources/contract.ts';
 import { block, blockAbsent, edit, ini, iniSectionAbsent, line } from '../../../../lib/resources/files/index.ts';
 import { withExcludes } from '../../../../lib/resources/packages/dnf-excludes.ts';
@@ -133,8 +132,6 @@ it('fstab and dnf.conf keep their other bytes', () =>
     const entry = { source: 'none', path: '/m', type: 'tmpfs', options: 'defaults', dump: 0, pass: 0 };
     const fstab = `#\n${others}none /m tmpfs defaults 0 0\n`;
     expect(setEntry(`#\n${others}`, '/m', entry)).toBe(fstab);
-    const deprecated = mountPoint('/m', { source: 'none', fstype: 'tmpfs' });
-    expect(await written(deprecated, bytes(`#\n${others}`), 'none\n\n')).toEqual(bytes(fstab));
     expect(withExcludes(`[main]\nexcludepkgs=\xC3\xA0b\n\xA0x=1\n${others}`, { names: ['c'], held: true })).toBe(
       `[main]\nexcludepkgs=\xC3\xA0b c\n\xA0x=1\n${others}`,
     );

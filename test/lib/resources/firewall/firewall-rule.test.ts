@@ -229,37 +229,22 @@ test.each<[string, FirewallRuleOptions, Record<string, string>]>([
 });
 
 test.each([
-  [{ limit: true }, 'limit', false],
-  [{}, 'allow', false],
-  [{ limit: false }, 'allow', false],
-  [{ limit: '6/min' }, 'allow', true],
-  [{ limit: 6 }, 'allow', true],
-  [{ action: 'deny', limit: true }, 'deny', true],
-  [{ action: 'reject', limit: true }, 'reject', true],
-  [{ action: 'deny', limit: false }, 'deny', false],
-])('%j adds a rule to %s, and its limit gets a note: %s', async (options, action, isIgnored) => {
+  [{ limit: true }, 'limit'],
+  [{}, 'allow'],
+  [{ limit: false }, 'allow'],
+  [{ action: 'deny', limit: true }, 'deny'],
+  [{ action: 'reject', limit: true }, 'reject'],
+] as const)('%j adds a rule to %s, without a note', (options, action) => {
   const resource = firewallRule('80/tcp', options);
   expect(resource.manages).toEqual({ 'firewall 80/tcp': action });
-
-  for (const rules of [ufw(anyone), ufw(anyone, `${action} tcp 80 0.0.0.0/0 any 0.0.0.0/0 in`)]) {
-    const ids = notesOf(resource.probe, stateOf(resource, rules)).map(({ id }) => id);
-    expect(ids.includes('firewall-limit-ignored')).toBe(isIgnored);
-  }
-
-  // A run gets the note from the probe after the change, so only --check needs it from `explain`.
-  for (const check of [true, false]) {
-    const ids: string[] = [];
-    const host = { ...writerTo([]), note: (_: string, id: string) => ids.push(id) };
-    await resource.explain?.(host, [{ path: `add rule ${action}` }], { check, earlier: [] });
-    expect(ids).toEqual(check && isIgnored ? ['firewall-limit-ignored'] : []);
-  }
+  const state = stateOf(resource, ufw(`${action} tcp 80 0.0.0.0/0 any 0.0.0.0/0 in`));
+  expect(notesOf(resource.probe, state)).toEqual([]);
 });
 
-test('the note for a limit on a rule that blocks does not advise to allow the traffic', () => {
-  const resource = firewallRule('80/tcp', { action: 'deny', limit: true });
-  expect(resource.probe.notes?.(stateOf(resource, ufw(anyone)))).toEqual([
-    '80/tcp: `limit` has no effect; remove it, because the rule blocks all of this traffic',
-  ]);
+test.each(['true', '6/min', 6, 0, null])('the limit %j is bad input', (limit) => {
+  expect(() => firewallRule('22/tcp', { limit })).toThrow(
+    expect.objectContaining({ code: 'BadInput', message: 'firewallRule 22/tcp: limit is not a boolean' }),
+  );
 });
 
 test("the action 'limit' is refused with the option's name", () => {

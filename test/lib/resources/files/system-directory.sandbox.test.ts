@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import { directory, sh } from '../../lib/index.ts';
-import { converge, runOn, shells } from '../support/resource-harness.ts';
-import { sandbox } from '../support/sandbox.ts';
+import { directory, sh } from '../../../../lib/index.ts';
+import { converge, runOn, shells } from '../../../support/resource-harness.ts';
+import { sandbox } from '../../../support/sandbox.ts';
 
 // The sandbox replaces the parent with an empty directory, so this system directory is missing.
 const parent = '/usr/local';

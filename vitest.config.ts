@@ -84,7 +84,7 @@ const test: TestUserConfig = {
   sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
     provider: 'v8',
-    include: ['{applications,lib,kube,compat,roles,cluster,commands}/**/*.ts'],
+    include: ['{applications,lib,kube,roles,cluster,commands}/**/*.ts'],
     // The pattern above also matches the folders of the same names in test and starter.
     exclude: ['test/**', 'starter/**'],
     // Lists each file that is not fully covered. `maxCols: 0` keeps its uncovered lines from being truncated.

@@ -13,17 +13,7 @@ const root = fileURLToPath(new URL('..', import.meta.url));
 const bundleFile = `${root}dist/built.cjs`;
 const cacheDirectory = `${root}dist/cache`;
 const cacheFile = `${cacheDirectory}/code`;
-const sourceDirectories = [
-  'entries',
-  'applications',
-  'compat',
-  'lib',
-  'kube',
-  'roles',
-  'cluster',
-  'commands',
-  'scripts/build',
-];
+const sourceDirectories = ['entries', 'applications', 'lib', 'kube', 'roles', 'cluster', 'commands', 'scripts/build'];
 
 /** Whether no source file was edited, added or removed after the build. An installed package is always up to date. */
 export function isUpToDate(): boolean {

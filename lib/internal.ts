@@ -1,5 +1,4 @@
 export { formatCount } from './core/count.ts';
-export { deprecated, deprecatedVar, renamedVar } from './core/deprecation.ts';
 export { assertNoProblems, problemIf } from './core/diagnostics.ts';
 export {
   errorMessage,

@@ -59,7 +59,7 @@ export function captureStack(fn: (...args: never) => unknown): { readonly stack?
 
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 const isOwnFile = (path: string): boolean =>
-  ['lib/', 'kube/', 'compat/', 'applications/'].some((directory) => path.startsWith(packageRoot + directory));
+  ['lib/', 'kube/', 'applications/'].some((directory) => path.startsWith(packageRoot + directory));
 
 const builtInDirectories = ['dist/', 'applications/', 'roles/', 'kube/', 'cluster/', 'commands/'];
 

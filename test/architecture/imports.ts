@@ -8,7 +8,6 @@ export const root = resolve(import.meta.dirname, '../..');
 export const sourceDirs = [
   'entries',
   'applications',
-  'compat',
   'lib',
   'kube',
   'roles',

@@ -27,8 +27,7 @@ const base = ['lib/migrations', 'lib/schema', 'lib/script', 'lib/core'];
 const allowedImports: Readonly<Record<string, readonly string[]>> = {
   'hosts.ts': ['entries'],
   playbooks: ['hosts.ts', 'entries'],
-  entries: ['compat', 'applications', 'commands', 'cluster', 'roles', 'kube', ...libLayers],
-  compat: ['commands', 'cluster', 'roles', 'kube', ...libLayers],
+  entries: ['applications', 'commands', 'cluster', 'roles', 'kube', ...libLayers],
   commands: ['applications', 'cluster', 'roles', 'kube', ...libLayers],
   cluster: ['roles', 'kube', 'lib'],
   roles: ['kube', 'lib'],

@@ -12,17 +12,17 @@ import { read } from '../architecture/imports.ts';
 const sections = read('docs/reference/api.md').split('\n## ');
 
 it.each([
-  ['konverge', konverge, {}],
-  ['konverge/ansible', ansible, {}],
-  ['konverge/cluster', cluster, {}],
-  ['konverge/kubernetes', kubernetes, {}],
-  ['konverge/postgres', postgres, {}],
-  ['konverge/mysql', mysql, {}],
-  ['konverge/certificates', certificates, {}],
-  ['konverge/testing', testing, {}],
-])('the API reference mentions every value of %s that is not deprecated', (entryPoint, exported, deprecated) => {
+  ['konverge', konverge],
+  ['konverge/ansible', ansible],
+  ['konverge/cluster', cluster],
+  ['konverge/kubernetes', kubernetes],
+  ['konverge/postgres', postgres],
+  ['konverge/mysql', mysql],
+  ['konverge/certificates', certificates],
+  ['konverge/testing', testing],
+])('the API reference mentions every value of %s', (entryPoint, exported) => {
   const section = sections.find((text) => text.startsWith(`${entryPoint}\n`)) ?? '';
-  const names = Object.keys(exported).filter((name) => !(name in deprecated));
+  const names = Object.keys(exported);
   expect(names).not.toEqual([]);
   expect(names.filter((name) => !section.includes(`\`${name}\``))).toEqual([]);
 });

@@ -24,7 +24,7 @@ export interface ExportedValue {
   readonly examples: readonly string[];
 }
 
-/** Asks the compiler for the exported values that are not deprecated, with what an editor shows for them. */
+/** Asks the compiler for the exported values, with what an editor shows for them. */
 export function listExportedValues(): readonly ExportedValue[] {
   const api = new API({ cwd: root });
   try {
@@ -38,16 +38,12 @@ export function listExportedValues(): readonly ExportedValue[] {
       if (module === undefined) throw new Error(`${file} is not a module of ${config}`);
       return checker
         .getExportsOfModule(module)
-        .filter((exported) => !isDeprecated(exported))
         .flatMap((exported) => describeValue(checker, entryPoint, exported) ?? []);
     });
   } finally {
     api.close();
   }
 }
-
-const isDeprecated = ({ declarations }: TypeSymbol): boolean =>
-  declarations.some(({ path }) => path.toLowerCase().startsWith(join(root, 'compat/').toLowerCase()));
 
 function describeValue(checker: Checker, entryPoint: string, exported: TypeSymbol): ExportedValue | undefined {
   const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;

@@ -21,7 +21,7 @@ const readLines = (files: readonly string[]) =>
 /** test/package checks the help texts and the files that `init` writes. */
 const helpTexts = /^(lib\/cli\/(program|.*help)|commands\/(init\/command|secrets\/help))\.ts$/;
 const code = readLines(
-  sources(['lib', 'kube', 'compat', 'roles', 'cluster', 'commands']).filter((file) => !helpTexts.test(file)),
+  sources(['lib', 'kube', 'roles', 'cluster', 'commands']).filter((file) => !helpTexts.test(file)),
 ).filter(({ text }) => !/^\s*(\/\/|\/?\*)|Usage: |(from |import\()'\./.test(text));
 const manual = readLines(pages().filter((page) => /^(docs\/(?!examples\/)|roles\/)/.test(page)));
 

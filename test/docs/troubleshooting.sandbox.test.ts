@@ -9,7 +9,7 @@ import { sandbox } from '../support/sandbox.ts';
 import { textOf } from './markdown.ts';
 
 const page = textOf('docs/operations/troubleshooting.md');
-const code = sources(['lib', 'kube', 'compat', 'roles', 'commands']).map(read).join('\n');
+const code = sources(['lib', 'kube', 'roles', 'commands']).map(read).join('\n');
 
 it('the troubleshooting page has one section for each error code', () => {
   const codes = [...code.matchAll(/new KonvergeError\('(\w+)'/g)].map(([, name = '']) => name);

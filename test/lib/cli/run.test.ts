@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { withFlags } from '../../../lib/cli/custom-flags.ts';
 import { run } from '../../../lib/cli/run.ts';
 import { HostSession } from '../../../lib/connection/host-session.ts';
+import { warn } from '../../../lib/core/warning.ts';
 import {
   acceptNotes,
   command,
@@ -18,7 +19,7 @@ import {
   sh,
   tasks,
 } from '../../../lib/index.ts';
-import { deprecated, getInventoryFolder, pollUntil, reportFault, runState } from '../../../lib/internal.ts';
+import { getInventoryFolder, pollUntil, reportFault, runState } from '../../../lib/internal.ts';
 import { localProject } from '../../support/local-project.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
@@ -54,7 +55,7 @@ test('returns the changes of a dry run, a run and a second run, and leaves the p
   const options = await createProject();
   const path = join(options.project, 'done');
   const book = bookOf(async ({ ensure }) => {
-    deprecated('this', 'use that');
+    warn('a note of the project', 'own');
     await ensure(touch(path));
   });
   const spies = [
@@ -67,7 +68,7 @@ test('returns the changes of a dry run, a run and a second run, and leaves the p
   expect(checked).toMatchObject({ ok: false, exitCode: 5, changes: [{ status: 'would-change' }] });
   expect(existsSync(path)).toBe(false);
   expect(await run(book, options)).toMatchObject({ ok: true, recap: [{ host: 'here', changed: 1 }] });
-  expect(await run(book, options)).toMatchObject({ ok: true, changes: [], notes: [{ id: 'deprecated' }] });
+  expect(await run(book, options)).toMatchObject({ ok: true, changes: [], notes: [{ id: 'own' }] });
   for (const spy of spies) expect(spy).not.toHaveBeenCalled();
   expect(on.mock.calls.filter(([name]) => String(name).startsWith('SIG'))).toEqual([]);
   expect(process.exitCode).toBeUndefined();
@@ -289,7 +290,7 @@ test('an abort ends the wait for a listener', async () => {
 test('messages are events before run-end, and do not repeat notes', async () => {
   const types: string[] = [];
   const book = bookOf(async ({ ensure }) => {
-    deprecated('this', 'use that');
+    warn('a note of the project', 'own');
     await ensure(command('fail', { unless: sh`false`, run: sh`false` }));
   });
   const { messages } = await run(book, { ...(await createProject()), onEvent: ({ type }) => types.push(type) });

@@ -1,6 +1,5 @@
 import { memoize } from '../../lib/core/memoize.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
-import { restoreReadOnlyClient } from '../../lib/resources/handlers/former-scripts.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
 import { describeFailure, parseResponses, type Responses, requireApiReader } from './api.ts';
@@ -39,7 +38,6 @@ export function releaseProbe(ref: ReleaseRef): Probe<HelmReleaseState> {
   const script = getScriptBuilder(ref.kubeconfig)({ path: historyPath(ref) });
   return {
     script,
-    key: restoreReadOnlyClient(script),
     parse: (out) => parseCached(ref, out),
     assumed: { problem: undefined, history: [], current: undefined },
   };

@@ -61,7 +61,6 @@ function splitBatchOutput(
   });
 }
 
-// Hosts have handler state under the text of this script (see `resourceKey`), so it keeps its own separators.
 const preamble = (kubeconfig: string): Script => sh`
 if ! command -v kubectl >/dev/null; then echo 'kubectl is not installed'; exit 0; fi
 if [ ! -r ${kubeconfig} ]; then echo ${`${kubeconfig} is missing`}; exit 0; fi

@@ -1,5 +1,5 @@
 import { type KonvergeError, refused } from '../core/errors.ts';
-import { saveUnstampedPeriod } from '../resources/services/unstamped-changes.ts';
+import { saveUnstampedPeriod } from '../migrations/unstamped-changes.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { createUserStateDir, isWithoutRoot, statePath } from '../script/state-dir.ts';
 

@@ -31,6 +31,7 @@ import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
+import type { PreparedPlay } from './prepare.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
 import type { RoleTurns, Turns } from './rollback/turns.ts';
@@ -70,6 +71,7 @@ export interface RunState extends ProgramRun {
   /** Absent while a plan is checked, and with `konverge/testing` unless it names a playbook. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly packages?: PackageDeclarations;
+  readonly plays?: readonly PreparedPlay[];
   readonly turns?: Turns;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;
@@ -249,7 +251,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
 
 function createEnsureContext(run: RunState, target: ConnectedHost, execution: RoleExecution): EnsureContext {
   const { role, host, probes, failures, watches, tracker } = execution;
-  const { changed, changes: earlierChanges, applyQueue } = historyOf(run.history, host, target.host.name);
+  const { changed, changes: earlierChanges, applyQueue, stamped } = historyOf(run.history, host, target.host.name);
   const note = (text: string, id?: string): void =>
     run.emit({ type: 'note', host, role, ...omitUndefined({ id }), text });
   const on = target.host.name === host ? {} : { on: target.host.name };
@@ -268,6 +270,10 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     applyQueue,
     changed,
     watches,
+    listWatchesOfRoles: () =>
+      (run.plays ?? []).flatMap((play) => play.stepsOn(target.host)).flatMap((step) => step.watches ?? []),
+    stamped,
+    role,
     conflicts: createConflictTracker(earlierChanges, role, note, failures, {
       family: findFamily(target.facts),
       isWithoutRoot: target.unprivileged !== undefined,
@@ -315,12 +321,18 @@ interface HostHistory {
   readonly changes: EnsuredResource[];
   /** Orders those changes. */
   readonly applyQueue: ApplyQueue;
+  readonly stamped: NonNullable<EnsureContext['stamped']>;
 }
 
 /** Returns the history that a role of `host` sees when it acts on `target`. */
 export function historyOf(history: RunHistory, host: string, target: string): HostHistory {
   const get = (name: string): HostHistory =>
-    getOrAdd(history, name, () => ({ changed: new WeakSet(), changes: [], applyQueue: createApplyQueue() }));
+    getOrAdd(history, name, () => ({
+      changed: new WeakSet(),
+      changes: [],
+      applyQueue: createApplyQueue(),
+      stamped: new Map(),
+    }));
   return { ...get(target), changed: get(host).changed };
 }
 

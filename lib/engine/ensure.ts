@@ -8,7 +8,7 @@ import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { listWrittenAfter } from './ensure-steps/batch-writes.ts';
 import { type EnsureCall, type EnsureContext, type Item, unchanged } from './ensure-steps/call.ts';
 import { withChanges } from './ensure-steps/diff.ts';
-import { notifies } from './ensure-steps/handlers.ts';
+import { notifies, notifyLateHandlers } from './ensure-steps/handlers.ts';
 import { probeAll, reprobeIfOutdated } from './ensure-steps/probe.ts';
 import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
 import { assertConverged, checkForConflicts, throwIfProbeFailed } from './ensure-steps/verify.ts';
@@ -28,6 +28,7 @@ export async function ensureAll(
   resources: readonly AnyResource[],
 ): Promise<readonly Outcome<unknown>[]> {
   context.throwIfInterrupted();
+  await notifyLateHandlers(context, resources);
 
   // 1. Probe all resources in one round trip.
   const call = await probeAll(context, resources);

@@ -66,7 +66,8 @@ export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]
   const notes = holdNotes(run, run.abandoned);
   const turns = createTurns(new HostOrder());
   try {
-    const stop = await runInOrder({ ...run, emit: notes.emit, packages: trackPackages(run, plays), turns }, plays);
+    const packages = trackPackages(run, plays);
+    const stop = await runInOrder({ ...run, emit: notes.emit, packages, turns, plays }, plays);
     await noteLeftoverState(run, turns.order.listUnconfirmed(), run.abandoned);
     return stop;
   } finally {

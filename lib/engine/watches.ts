@@ -1,11 +1,19 @@
 import type { AnyResource, Watch } from '../resources/contract.ts';
-import type { Handler } from '../resources/handlers/watch.ts';
+import { type Handler, hasFreeId } from '../resources/handlers/watch.ts';
 import { resourceTitle } from './results.ts';
 
 /** What handlers need before the change of one resource. */
 export interface CollectedWatch extends Pick<Watch, 'stamp' | 'backup'> {
-  readonly handlers: readonly Handler[];
+  readonly handlers: readonly Watcher[];
 }
+
+interface Watcher extends Handler, Pick<Watch, 'isPerRole'> {
+  /** The `identify` of the resource that it watches, if that has a free id and needs a stamp. */
+  readonly watched: string | undefined;
+}
+
+/** Tells within one run whether two roles mean the same resource by a free id. It is never stored. */
+export const identify = (resource: AnyResource): string => `${resourceTitle(resource)}\n${resource.probe.script.text}`;
 
 /** By resource title, because each pass over a role creates new resource objects. */
 export type Watches = ReadonlyMap<string, CollectedWatch>;
@@ -14,9 +22,10 @@ export type Watches = ReadonlyMap<string, CollectedWatch>;
 export function collectWatches(resources: readonly AnyResource[], known: Watches = new Map()): Watches {
   const all = new Map(known);
   for (const { kind, id, watches = [] } of resources) {
-    for (const { resource, stamp, backup } of watches) {
+    for (const { resource, stamp, backup, isPerRole = false } of watches) {
       const title = resourceTitle(resource);
-      all.set(title, mergeWatches(all.get(title), { stamp, backup, handlers: [{ kind, id }] }));
+      const watched = stamp && hasFreeId(resource) ? identify(resource) : undefined;
+      all.set(title, mergeWatches(all.get(title), { stamp, backup, handlers: [{ kind, id, isPerRole, watched }] }));
     }
   }
   return all;
@@ -27,6 +36,15 @@ export const mergeWatches = (earlier: CollectedWatch | undefined, later: Collect
   backup: later.backup || earlier?.backup === true,
   handlers: [...(earlier?.handlers ?? []), ...later.handlers],
 });
+
+/** Lists the handlers, of any of these roles, that watch this very resource with a free id. */
+export function findHandlers(roles: readonly Watches[], resource: AnyResource): readonly Handler[] {
+  const identity = identify(resource);
+  return roles
+    .flatMap((watches) => watches.get(resourceTitle(resource))?.handlers ?? [])
+    .filter(({ watched }) => watched === identity)
+    .map(({ kind, id }) => ({ kind, id }));
+}
 
 /** Lists the resources that a handler reacts to. A service has no watch for a file, but asks whether it has changed. */
 export function listWatched(resource: AnyResource, state: unknown): readonly AnyResource[] {

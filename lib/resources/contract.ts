@@ -37,7 +37,7 @@ export interface Probe<State> {
   parse(out: Buffer): State;
   /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
   readonly assumed?: State;
-  /** Tells the resource from one with the same kind and id in another role. Default: the script's text. */
+  /** The text by which releases up to 0.22 named the stamp of a command. Default: the script's text. */
   readonly key?: string;
   // These belong to the probe, so that a resource that copies another one and replaces its probe drops them.
   /** Returns notes for the operator, for a resource that needs no change. Must be pure. */
@@ -128,6 +128,8 @@ export interface PriorChanges {
   readonly check?: boolean;
   /** The uid of the login user, if scripts run without root. */
   readonly unprivilegedUid?: string | undefined;
+  /** The role that ensures the resource. */
+  readonly role?: string | undefined;
 }
 
 /** What the engine passes as `PriorChanges`, for a resource that postpones a removal until the host allows it. */
@@ -153,6 +155,8 @@ export interface Watch {
   readonly stamp: boolean;
   /** Save the resource's files, so that a rejected configuration can be rolled back. */
   readonly backup: boolean;
+  /** Also record the change for this role alone, because another role may have a different handler with the same id. */
+  readonly isPerRole?: boolean;
 }
 
 /** Something that stays on a host when its resource is removed from the project. It is recorded there, so it holds only names. */

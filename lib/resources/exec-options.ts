@@ -1,13 +1,13 @@
 import { badInput } from '../core/errors.ts';
 import { checkHostData } from '../core/host-data.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
+import { formerUserCheck } from '../migrations/handler-keys.ts';
 import { assertScript, lines, type Script, sh, verbatimScript } from '../script/sh.ts';
 import { isWithoutRoot } from '../script/state-dir.ts';
 import { getent } from './accounts/entries.ts';
 import { checkAccountName } from './accounts/names.ts';
 import type { Probe, WriteOptions } from './contract.ts';
 import { absolutePath } from './files/paths.ts';
-import { userCheckKey } from './user-check-key.ts';
 
 /** How a command runs. */
 export interface ExecOptions {
@@ -36,7 +36,7 @@ export interface Execution {
   /** Like `readOnly`, for a user's check, which also gets the secret variables. Pass its probe to `withSecrets`. */
   check(check: Script): Script;
   withSecrets<State>(probe: Probe<State>): Probe<State>;
-  /** Identifies that script in the state of handlers. */
+  /** Returns that script as it was in the names of old stamps. */
   key(check: Script): Script;
   /** Applies `env`, `cwd` and `shell` to a script that another program starts, such as cron. */
   standalone(run: Script): Script;
@@ -72,7 +72,7 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
     readOnly: (check) => asOwner(lines(...locale, withSetup(check))),
     check: (check) => asOwner(lines(...locale, ...secrets.map(({ name }) => adoptVariable(name)), withSetup(check))),
     withSecrets: (probe) => (secrets.length === 0 ? probe : { ...probe, script: attachSecrets(probe.script, secrets) }),
-    key: (check) => (user === undefined ? withSetup(check) : userCheckKey(user, withSetup(check))),
+    key: (check) => (user === undefined ? withSetup(check) : formerUserCheck(user, withSetup(check))),
     standalone: withSetup,
   };
 }

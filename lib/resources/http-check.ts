@@ -46,8 +46,6 @@ export function httpCheck(url: string, options: HttpCheckOptions = {}): Resource
   const noCurl = { message: 'curl is not installed', fix: "install it with pkg('curl')", touched: false };
   return {
     ...wait,
-    // Hosts have handler state under the text of the script with its earlier limit.
-    probe: { ...wait.probe, key: `${wait.probe.key}`.replace('--connect-timeout', '--max-time') },
     async apply(host, state, prior) {
       await runWithExitCodes(host, sh`command -v curl >/dev/null || exit 80`, { 80: noCurl }, { what: 'find curl' });
       await wait.apply(host, state, prior);

@@ -37,8 +37,6 @@ export function image(ref: string, { namespace = kubeletNamespace }: ImageOption
     probe: {
       script: sh`limited() { ${listingTimeout} "$@"; set -- $?; [ "$1" != ${timeoutExitCode} ] || echo ${noAnswer} >&3; return "$1"; }
 exec 3>&1${findImage(name, namespace, sh`limited `)}`,
-      // Hosts have handler state under the text without the limit.
-      key: findImage(name, namespace, sh``).text,
       parse(out) {
         const rows = out.toString().split('\n');
         return { present: rows.includes(name), ...(rows.includes(noAnswer) && { isUnknown: true }) };

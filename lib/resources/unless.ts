@@ -4,6 +4,7 @@ import { badInput, type Diagnostic } from '../core/errors.ts';
 import { fault, reportFault } from '../core/faults.ts';
 import { getAtPath } from '../core/objects.ts';
 import { redact } from '../core/secret.ts';
+import { formerUnlessProbe } from '../migrations/handler-keys.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
 
@@ -27,8 +28,7 @@ export const unlessProbe = (script: Script, key: Script = script): Probe<Conditi
   // The check's stderr is not captured with `$(…)`, which would wait for its background processes.
   script: sh`if ( ${script}
 ) 2>&1 >/dev/null </dev/null; then printf '\036yes\n'; else printf '\036no %s\n' $?; fi`,
-  // Hosts have handler state under the text of this script.
-  key: conditionProbe(key).script.text,
+  key: formerUnlessProbe(key),
   parse(out) {
     const text = out.toString();
     const start = text.lastIndexOf('\x1e');

@@ -42,7 +42,7 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
     ...kindWithTraits('gate', { notConverged: conditionDidNotLast }),
     id,
     effect: 'wait',
-    probe: exec.withSecrets(limitedProbe(exec.check(until), exec.readOnly(until), seconds)),
+    probe: exec.withSecrets(limitedProbe(exec.check(until), seconds)),
     diff(state, prior) {
       // A probe has little time, so it cannot confirm a slow check. A check with secrets, such as a login, need not pass twice.
       const hasWaited = (exec.input.stdin !== undefined || state.isSlow === true) && prior.changed(this);
@@ -86,7 +86,7 @@ const probeSeconds = (seconds: number): number => Math.min(Math.max(seconds / 10
 /** The limit of the only check of a wait with `seconds: 0`. */
 const singleCheckSeconds = 60;
 
-function limitedProbe(check: Script, key: Script, seconds: number): Probe<WaitState> {
+function limitedProbe(check: Script, seconds: number): Probe<WaitState> {
   const condition = conditionProbe(check);
   return {
     script: concurrentCheck(sh`konverge_check() {
@@ -94,8 +94,6 @@ ${condition.script}
 }
 ${defineLimitedCheck()}
 konverge_run_limited ${scaledHundredths(probeSeconds(seconds))} || echo slow`),
-    // Hosts have handler state under the text of this script.
-    key: conditionProbe(key).script.text,
     parse: (out) => (out.includes('slow') ? { satisfied: false, isSlow: true } : condition.parse(out)),
   };
 }

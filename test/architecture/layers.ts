@@ -33,7 +33,7 @@ const allowedImports: Readonly<Record<string, readonly string[]>> = {
   roles: ['kube', 'lib'],
   kube: libLayers,
   ...Object.fromEntries(libLayers.map((module, i) => [module, libLayers.slice(i + 1)])),
-  'lib/connection': ['lib/inventory', 'lib/resources', ...base],
+  'lib/connection': ['lib/inventory', 'lib/resources', 'lib/migrations', ...base],
   'lib/inventory': ['lib/secrets', ...base],
   'lib/report': ['lib/resources', ...base],
 };

@@ -3,8 +3,9 @@
 import { posix } from 'node:path';
 import type { Session } from '../../connection/session.ts';
 import { createWriter } from '../../engine/writer.ts';
+import { formerStampKey } from '../../migrations/handler-keys.ts';
 import type { AnyResource } from '../../resources/contract.ts';
-import { stampPath } from '../../resources/handlers/watch.ts';
+import { stampPathOfKey } from '../../resources/handlers/watch.ts';
 import { sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
 
@@ -16,6 +17,9 @@ export const stepResource = (id: string): AnyResource => ({
   diff: () => [],
   apply: () => Promise.resolve(),
 });
+
+/** A step does not know its handlers. They all read this stamp, and the probe in its name is a constant. */
+const stampPath = (step: AnyResource): string => stampPathOfKey(formerStampKey(step));
 
 const options = { what: 'record the change for its handlers' };
 

@@ -42,6 +42,11 @@ export interface EnsureContext {
   readonly changed: WeakSet<AnyResource>;
   /** The watches of handlers in the role's other `ensure` calls. */
   readonly watches?: Watches | undefined;
+  /** Lists the watches of all roles that the run has for this host. */
+  readonly listWatchesOfRoles?: (() => readonly Watches[]) | undefined;
+  /** The keys of the stamps that the run has written on this host, by the `identify` of each resource with a free id. */
+  readonly stamped?: Map<string, readonly string[]>;
+  readonly role?: string;
   readonly conflicts?: ConflictTracker;
   note?(text: string, id?: string): void;
   declaredPackages?(): Promise<readonly DeclaredPackage[]>;
@@ -161,6 +166,7 @@ export const unchanged = { status: 'ok', out: undefined } as const;
 /** Returns the prior changes as they are once the item has been applied. */
 export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChanges => ({
   unprivilegedUid: prior.unprivilegedUid,
+  role: prior.role,
   changed: (other) => other === resource || prior.changed(other),
 });
 

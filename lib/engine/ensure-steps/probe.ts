@@ -22,6 +22,7 @@ export async function probeAll(context: EnsureContext, resources: readonly AnyRe
     unprivilegedUid: context.unprivileged?.uid,
     hasChangedHost: () => (context.conflicts?.listChanged().length ?? 0) > 0,
     listPlanned: context.listPlanned,
+    role: context.role,
   };
   const knownApplies = context.applyQueue?.completed() ?? 0;
   const items = resources.map((resource): Item => ({ resource, state: undefined }));

@@ -96,8 +96,6 @@ ${describeProject(project)}`,
       (configuration && parseFormerReceipt(recorded, configuration, containers));
     return { configuration, containers, receipt };
   });
-  // Hosts have handler state under the text without the first and the last section.
-  const key = sections('compose', scripts, () => undefined).script.text;
   const notes = (state: ComposeState): readonly string[] =>
     assess(state, oneShot)
       .unmanaged.filter(({ status }) => status === 'running')
@@ -109,7 +107,7 @@ ${describeProject(project)}`,
     ...kindWithTraits('compose', { subjects: [composeSubject(name, options)] }),
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key, notes, noteId }),
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, notes, noteId }),
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;
@@ -188,13 +186,11 @@ ${printContainers(project)}`,
     services: [...new Set(parseContainers(output('containers')).map(({ service }) => service))].toSorted(),
     networks: nonEmptyLines(output('networks')),
   }));
-  // Hosts have handler state under the text without the first section.
-  const key = sections('compose-absent', scripts, () => undefined).script.text;
   return {
     ...kindWithTraits('composeAbsent', { absentSubjects: [composeSubject(name, options)] }),
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, key }),
+    probe: withQuery({ kind: 'fixed', output: '' }, probe),
     diff: ({ isReachable, services, networks }) => [
       ...(isReachable ? [] : [{ path: 'remove the project', dependsOn: 'the engine, which does not answer' }]),
       ...services.map((service) => ({ path: `remove ${service}` })),

@@ -180,7 +180,6 @@ export function textProbe(path: string): Probe<TextState> {
   if (!mayBeInPrivateDirectory(path)) return { script, parse: (out) => parseTextState(out, false) };
   return {
     script: pathScript({ path, directories: true, extra: readContent }),
-    key: script.text,
     parse: (out) => parseTextState(out, true),
   };
 }

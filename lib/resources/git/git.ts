@@ -78,7 +78,6 @@ ${toWriteIn(checkout.path)}`,
       { kind: 'fixed', output: 'absent\n' },
       {
         script: probeScript(checkout, examineWorkTree(ref)),
-        key: probeScript(checkout, sh``).text,
         parse,
         ...notesFrom((state: GitState) => describeLeftovers(state, checkout)),
       },

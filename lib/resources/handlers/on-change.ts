@@ -2,14 +2,22 @@ import { badInput } from '../../core/errors.ts';
 import { groupBy } from '../../core/objects.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
-import type { AnyResource, Ensurable, PriorChanges, Resource, ScriptOptions } from '../contract.ts';
+import type { AnyResource, Ensurable, PriorChanges, Probe, Resource, ScriptOptions } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { execution } from '../exec-options.ts';
 import { toActAs } from '../needs-root.ts';
 import { type AttemptOptions, withAttempts } from '../run-options.ts';
 import { kindWithTraits } from '../traits.ts';
-import { formerOnChangeProbe, withFormerProbe } from './former-probes.ts';
-import { listStampKeys, shortHash, stampPathOfKey } from './watch.ts';
+import {
+  hasFreeId,
+  listStamps,
+  pendingMark,
+  printPendingMarks,
+  type Stamp,
+  shortHash,
+  stampKey,
+  stampPathOfKey,
+} from './watch.ts';
 
 export interface OnChangeOptions extends AttemptOptions {
   /** The resources to react to. Pass them to `ensure` before the handler. */
@@ -18,8 +26,18 @@ export interface OnChangeOptions extends AttemptOptions {
   readonly run: Script | (() => Promise<unknown>);
 }
 
-/** For each key of each watched resource, its stamp and the version that the handler last ran for. Empty strings if missing. */
-export type OnChangeState = readonly { readonly stamp: string; readonly handled: string }[];
+/** A stamp and the version that the handler last ran for. Empty strings if missing. */
+interface Entry {
+  readonly stamp: string;
+  readonly handled: string;
+}
+
+export interface OnChangeState {
+  /** One for each stamp of each watched resource. */
+  readonly entries: readonly Entry[];
+  /** The pending marks of all roles that have a handler with this name. */
+  readonly marks: readonly string[];
+}
 
 const recordDir = `${rootStateDir}/handlers`;
 
@@ -44,34 +62,41 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
   const watched = listResources(of);
   const exec = execution(`onChange ${name}`, options);
   const attempt = withAttempts(`onChange ${name}`, options);
-  const recordPath = (key: string): string => `${recordDir}/${shortHash(name, key)}`;
   const handler = { ...kindWithTraits('onChange', { isHandler: true }), id: name };
-  const sources = watched.flatMap((resource) => listStampKeys(resource, handler).map((key) => ({ resource, key })));
+  const sources = watched.flatMap((resource) =>
+    listStamps(resource, handler).map((stamp) => ({
+      ...stamp,
+      resource,
+      recordPath: `${recordDir}/${shortHash(name, stamp.key)}`,
+    })),
+  );
+  const markedKeys = watched.filter(hasFreeId).map((resource) => stampKey(resource, handler));
 
   const self: Resource<OnChangeState> = {
     ...handler,
     needsRoot: () => toActAs(typeof run === 'function' ? undefined : options.user),
-    probe: withFormerProbe(formerOnChangeProbe(watched, recordPath), {
-      script: readLines(sources.flatMap(({ key }) => [stampPathOfKey(key), recordPath(key)])),
-      parse(out) {
-        const values = out.toString().split('\n');
-        return sources.map((_, i) => ({ stamp: values[2 * i] ?? '', handled: values[2 * i + 1] ?? '' }));
-      },
-    }),
-    diff(state, prior) {
+    probe: stateProbe(sources, markedKeys),
+    diff({ entries, marks }, prior) {
       const positions = groupBy([...sources.keys()], (i) => sources[i]?.resource);
-      const entriesOf = (resource: AnyResource): OnChangeState =>
-        (positions.get(resource) ?? []).map((i) => state[i] ?? never);
-      const causes = watched.filter((resource) => isPending(resource, entriesOf(resource), prior, self));
+      const entriesOf = (resource: AnyResource): readonly Entry[] =>
+        (positions.get(resource) ?? []).map((i) => entries[i] ?? never);
+      const isMarked = (resource: AnyResource): boolean =>
+        marks.length > 0 && marks.includes(pendingMark(stampKey(resource, handler), prior.role ?? ''));
+      const causes = watched.filter(
+        (resource) => isMarked(resource) || isPending(resource, entriesOf(resource), prior, self),
+      );
       return causes.length === 0 ? [] : [{ path: `run after a change of ${causes.map(({ id }) => id).join(', ')}` }];
     },
-    async apply(host, state) {
+    async apply(host, { entries }, { role = '' }) {
+      const marks = markedKeys.map((key) => stampPathOfKey(pendingMark(key, role)));
       const record = lines(
         sh`mkdir -p ${statePath(recordDir)} || exit`,
-        ...sources.map(
-          ({ resource, key }, i) =>
-            sh`echo ${version(resource, state[i] ?? never)} >${statePath(recordPath(key))} || exit`,
-        ),
+        ...sources.flatMap(({ resource, recordPath, isOptional }, i) => {
+          const entry = entries[i] ?? never;
+          if (isOptional && entry.stamp === '') return [];
+          return [sh`echo ${version(resource, entry)} >${statePath(recordPath)} || exit`];
+        }),
+        ...(marks.length === 0 ? [] : [sh`rm -f ${statePaths(marks)} || exit`]),
       );
 
       const runOptions: ScriptOptions = { what: name, runsOnce: true };
@@ -80,7 +105,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
         await host.run(record, runOptions);
       } else await attempt(host, runAndRecord(exec.command(run), record, okCodes), { ...runOptions, ...exec.input });
     },
-    watches: watched.map((resource) => ({ resource, stamp: true, backup: false })),
+    watches: watched.map((resource) => ({ resource, stamp: true, backup: false, isPerRole: true })),
   };
   return self;
 }
@@ -94,7 +119,26 @@ case ${` ${okCodes.join(' ')} `} in *" $code "*) ;; *) exit "$code" ;; esac
 ${record}
 exit "$code"`;
 
-const never = { stamp: '', handled: '' };
+interface Source extends Stamp {
+  readonly recordPath: string;
+}
+
+const stateProbe = (sources: readonly Source[], markedKeys: readonly string[]): Probe<OnChangeState> => ({
+  script: lines(
+    readLines(sources.flatMap(({ key, recordPath }) => [stampPathOfKey(key), recordPath])),
+    printPendingMarks(markedKeys),
+  ),
+  parse(out) {
+    const values = out.toString().split('\n');
+    const entries = sources.map(({ isOptional }, i) => {
+      const [stamp = '', handled = ''] = values.slice(2 * i, 2 * i + 2);
+      return isOptional && stamp === '' ? never : { stamp, handled };
+    });
+    return { entries, marks: values.slice(2 * sources.length).filter(Boolean) };
+  },
+});
+
+const never: Entry = { stamp: '', handled: '' };
 
 const readLines = (paths: readonly string[]): Script => sh`for path in ${statePaths(paths)}; do
   value=
@@ -103,10 +147,14 @@ const readLines = (paths: readonly string[]): Script => sh`for path in ${statePa
 done`;
 
 /** A resource has no stamp if it never changed, or if the engine could not know of the handler when it did. */
-const version = ({ evidence }: AnyResource, { stamp }: OnChangeState[number]): string =>
-  stamp || shortHash(evidence?.digest ?? '');
+const version = ({ evidence }: AnyResource, { stamp }: Entry): string => stamp || shortHash(evidence?.digest ?? '');
 
-function isPending(resource: AnyResource, entries: OnChangeState, prior: PriorChanges, handler: AnyResource): boolean {
+function isPending(
+  resource: AnyResource,
+  entries: readonly Entry[],
+  prior: PriorChanges,
+  handler: AnyResource,
+): boolean {
   const isUnstamped = entries.every(({ stamp }) => stamp === '');
   if (prior.changed(resource) && (prior.check === true || (isUnstamped && !prior.changed(handler)))) return true;
   return entries.some(

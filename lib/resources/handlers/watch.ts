@@ -1,11 +1,11 @@
 // The state on a host that links a change to its handlers. See README.md.
 
 import { hash } from 'node:crypto';
-import { type Script, sh } from '../../script/sh.ts';
+import { formerStampKey } from '../../migrations/handler-keys.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
 import { traitsOf } from '../traits.ts';
-import { type FormerRelease, formerProbeText, formerReleases, probeText } from './former-probes.ts';
 import { saveFiles, saveFilesScript } from './rollback.ts';
 
 const stampDir = `${rootStateDir}/changes`;
@@ -16,17 +16,17 @@ export const fallbackStampDir = '/run/konverge.changes';
 export const shortHash = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
 
 /** Kind and id of such a resource name nothing on the host, so two roles may use them for different things. */
-const hasFreeId = (resource: AnyResource): boolean =>
-  resource.evidence === undefined || traitsOf(resource).hasFreeId === true;
+export const hasFreeId = (resource: AnyResource): boolean =>
+  resource.evidence === undefined || (traitsOf(resource).hasFreeId === true && changedFiles(resource).length === 0);
 
-/** Identifies a resource for all roles. With a free id, the probe tells it from others, and the key changes with it. */
-export function resourceKey(resource: AnyResource): string {
-  const { kind, id, probe } = resource;
-  return shortHash(kind, id, hasFreeId(resource) ? probeText(probe) : '');
-}
+/** Identifies a resource without a free id for all roles. */
+export const resourceKey = ({ kind, id }: AnyResource): string => shortHash(kind, id, '');
 
 /** A resource that has `watches`. */
-export type Handler = Pick<AnyResource, 'kind' | 'id'>;
+export interface Handler extends Pick<AnyResource, 'kind' | 'id'> {
+  /** Set if another role may have a different handler with this id. */
+  readonly role?: string | undefined;
+}
 
 /** A copy such as `{ ...service(…) }` keeps this key, and no field of a custom resource has it. */
 const triggersKey = Symbol('triggers');
@@ -42,26 +42,37 @@ export const triggeredBy = (resources: readonly AnyResource[]): Triggered => ({ 
 export const triggersOf = (handler: AnyResource & Triggered): readonly AnyResource[] =>
   handler[triggersKey] ?? handler.watches?.map(({ resource }) => resource) ?? [];
 
-/** Identifies a resource with a free id for one handler. It depends on no script, so it survives every update. */
-const handlerKey = ({ kind, id }: AnyResource, handler: Handler): string =>
-  shortHash(kind, id, handler.kind, handler.id);
+/** Names the stamp that shows a handler each change of the resource. */
+export const stampKey = (resource: AnyResource, handler: Handler): string =>
+  hasFreeId(resource) ? shortHash(resource.kind, resource.id, handler.kind, handler.id) : resourceKey(resource);
 
-function formerKey(resource: AnyResource, release: FormerRelease): string {
-  if (!hasFreeId(resource)) return resourceKey(resource);
-  const text = formerProbeText(resource.probe, release, (watched) => formerKey(watched, release));
-  return shortHash(resource.kind, resource.id, text);
+export interface Stamp {
+  readonly key: string;
+  /** Set if it counts only on a host that has it. */
+  readonly isOptional: boolean;
 }
 
-/** Returns the keys of all stamps that can show a handler a change of the resource. */
-export function listStampKeys(resource: AnyResource, handler: Handler): readonly string[] {
-  if (!hasFreeId(resource)) return [resourceKey(resource)];
-  const former = formerReleases.map((release) => formerKey(resource, release));
-  return [...new Set([handlerKey(resource, handler), resourceKey(resource), ...former])];
-}
+/** Lists all stamps that can show a handler a change of the resource. */
+export const listStamps = (resource: AnyResource, handler: Handler): readonly Stamp[] => [
+  { key: stampKey(resource, handler), isOptional: false },
+  ...(hasFreeId(resource) ? [{ key: formerStampKey(resource), isOptional: true }] : []),
+];
+
+/** Names the file that shows that a role's own handler has not run since the stamp was written. */
+export const pendingMark = (key: string, role: string): string => `${key}.for-${shortHash(role)}`;
+
+/** Prints the marks that all roles have for these stamps. */
+export const printPendingMarks = (keys: readonly string[]): Script =>
+  lines(
+    ...keys.map(
+      (key) =>
+        sh`for path in ${statePath(stampPathOfKey(key))}.for-*; do [ ! -e "$path" ] || echo "\${path##*/}"; done`,
+    ),
+  );
 
 export const stampPathOfKey = (key: string): string => `${stampDir}/${key}`;
 
-/** The file that is written before each change of a resource, with a new random content if a watch asks for it. */
+/** The file that is written before each change of a resource without a free id, with a new random content if a watch asks for it. */
 export const stampPath = (resource: AnyResource): string => stampPathOfKey(resourceKey(resource));
 
 /** Returns the files whose modification times show a change of the resource. */
@@ -103,9 +114,22 @@ export function listPrepareScripts(
 }
 
 function writeStamps(resource: AnyResource, handlers: readonly Handler[]): Script {
-  const keys = hasFreeId(resource) ? handlers.map((handler) => handlerKey(resource, handler)) : [];
+  const keys = hasFreeId(resource)
+    ? handlers.flatMap((handler) => listFiles(resource, handler))
+    : [resourceKey(resource)];
   return sh`{ [ -d ${statePath(stampDir)} ] || mkdir -p ${statePath(stampDir)}; } && change=$(cat /proc/sys/kernel/random/uuid) || exit
-for stamp in ${statePaths([...new Set([...keys, resourceKey(resource)])].map(stampPathOfKey))}; do
+for stamp in ${statePaths([...new Set(keys)].map(stampPathOfKey))}; do
   echo "$change" >"$stamp.new" && mv -f "$stamp.new" "$stamp" || exit
 done`;
+}
+
+function listFiles(resource: AnyResource, handler: Handler): readonly string[] {
+  const key = stampKey(resource, handler);
+  return handler.role === undefined ? [key] : [key, pendingMark(key, handler.role)];
+}
+
+/** Gives another handler the content and time of a stamp. */
+export function copyStamp(fromKey: string, toKey: string): Script {
+  const [from, to] = [statePath(stampPathOfKey(fromKey)), statePath(stampPathOfKey(toKey))];
+  return sh`cp -p ${from} ${to}.new && mv -f ${to}.new ${to} || exit`;
 }

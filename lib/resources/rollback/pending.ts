@@ -55,8 +55,6 @@ export function pendingProbe(names: readonly string[]): Probe<PendingRollback | 
   const probe = probeOf(statePaths(names.map(rollbackDir)));
   return {
     script: probe.script,
-    // A handler can watch a whole `withRollback`, and hosts have its state under this text.
-    key: sh`[ ! -d ${statePath(rollbackDir(names[0] ?? ''))} ] || echo pending`.text,
     parse: (out) => probe.parse(out)[0],
   };
 }

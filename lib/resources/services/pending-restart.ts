@@ -6,7 +6,7 @@ import { listResources } from '../ensurable.ts';
 import {
   changedFiles,
   fallbackStampDir,
-  listStampKeys,
+  listStamps,
   resourceKey,
   shortHash,
   stampPathOfKey,
@@ -29,6 +29,8 @@ interface Dependency {
 interface DatedPaths {
   readonly key: string;
   readonly paths: readonly string[];
+  /** Set if it has no entry while none of the files exists. */
+  readonly isOptional?: boolean;
 }
 
 /** All dependencies of one action. */
@@ -48,7 +50,8 @@ export function collectDependencies(
   const items = listResources(resources).map((resource): Dependency => {
     const paths = changedFiles(resource);
     const files = paths.length === 0 ? undefined : { key: shortHash(action, resourceKey(resource)), paths };
-    const stamps = listStampKeys(resource, { kind: 'service', id: serviceId }).map((key) => ({
+    const stamps = listStamps(resource, { kind: 'service', id: serviceId }).map(({ key, isOptional }) => ({
+      isOptional,
       key: files === undefined ? shortHash(action, key) : shortHash(files.key, 'stamp'),
       paths: [stampPathOfKey(key), ...(files === undefined ? [] : [`${fallbackStampDir}/${key}`])],
     }));
@@ -174,9 +177,11 @@ export function loadedVersions(
   const own = all
     .flatMap(({ items }) => items)
     .flatMap((item) =>
-      listSources(item).map(
-        (source) => [source.key, { digest: shortHash(item.digest), changedAt: modifiedAt(source, state) }] as const,
-      ),
+      listSources(item)
+        .filter((source) => source.isOptional !== true || modifiedAt(source, state) > 0)
+        .map(
+          (source) => [source.key, { digest: shortHash(item.digest), changedAt: modifiedAt(source, state) }] as const,
+        ),
     );
   return new Map([...kept, ...own]);
 }

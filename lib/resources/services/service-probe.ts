@@ -1,10 +1,13 @@
+import {
+  parseUnstampedPeriod,
+  printUnstampedPeriod,
+  type UnstampedPeriod,
+} from '../../migrations/unstamped-changes.ts';
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
-import { fallbackStampDir } from '../handlers/watch.ts';
 import { readFields } from '../parse.ts';
-import { parseUnstampedPeriod, printUnstampedPeriod, type UnstampedPeriod } from './unstamped-changes.ts';
 import { probeUserManager } from './user-manager.ts';
 
 /** The version of a resource that a unit has loaded. */
@@ -69,13 +72,8 @@ export function serviceProbe(
 ): Probe<ServiceState> {
   const recordPath = startRecordPath(unit, user);
   const toScript = (query: UnitQuery): Script => (user === undefined ? unitScript(query) : userUnitScript(query, user));
-  const keyPaths = paths.filter((path) => !path.startsWith(`${fallbackStampDir}/`));
   return {
     script: toScript({ unit, paths, recordPath, readsTriggers }),
-    // Hosts have handler state under the text without triggers and fallback stamps.
-    ...((readsTriggers || keyPaths.length < paths.length) && {
-      key: toScript({ unit, paths: keyPaths, recordPath }).text,
-    }),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }

@@ -1,7 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, PriorChanges, Probe, Resource, ResourceTraits, Watch } from '../contract.ts';
-import { formerServiceProbe, withFormerProbe } from '../handlers/former-probes.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { triggeredBy } from '../handlers/watch.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
@@ -77,10 +76,7 @@ export function serviceWithReload(
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
-    probe: withFormerProbe(
-      formerServiceProbe({ unit, user, dependencies, backupDirs }),
-      withNotes(serviceProbe(unit, probedPaths, user, desired.running === false), id, desired, [restart, reload]),
-    ),
+    probe: withNotes(serviceProbe(unit, probedPaths, user, desired.running === false), id, desired, [restart, reload]),
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]

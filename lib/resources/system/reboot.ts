@@ -8,7 +8,7 @@ import type { AnyResource, Ensurable, PriorChanges, Resource, Writer } from '../
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
 import { withFindings } from '../findings.ts';
-import { listStampKeys, shortHash, stampPathOfKey } from '../handlers/watch.ts';
+import { listStamps, shortHash, stampPathOfKey } from '../handlers/watch.ts';
 import { stdoutUnlessLost } from '../incomplete-output.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { withId } from '../note-ids.ts';
@@ -168,7 +168,9 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
 
   const watched = listResources(on ?? []);
   const id = [options.when && 'when needed', on && 'after changes', once].filter(Boolean).join(', ') || 'when required';
-  const stamps = watched.map((resource) => listStampKeys(resource, { kind: 'reboot', id }).map(stampPathOfKey));
+  const stamps = watched.map((resource) =>
+    listStamps(resource, { kind: 'reboot', id }).map(({ key }) => stampPathOfKey(key)),
+  );
   const causes = causesScript(once, stamps);
   const probe = withQuery(
     { kind: 'reboot', isDefault: when === rebootRequired, hasOnce: once !== undefined },

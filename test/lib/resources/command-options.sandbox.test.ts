@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { command, output, secret, sh, waitFor } from '../../../lib/index.ts';
-import { resourceKey } from '../../../lib/resources/handlers/watch.ts';
+import { formerStampKey } from '../../../lib/migrations/handler-keys.ts';
 import { conditionProbe } from '../../../lib/resources/unless.ts';
 import { converge, noPriorChanges, probeOn, runOn, shells, tempDir } from '../../support/resource-harness.ts';
 
@@ -115,12 +115,12 @@ describe('command', () => {
 
   it('keeps the key under which earlier releases stored its pending handlers', () => {
     const resource = command('x', { run: sh`:`, unless: sh`false` });
-    expect(resourceKey(resource)).toBe(resourceKey({ ...resource, probe: conditionProbe(sh`false`) }));
+    expect(formerStampKey(resource)).toBe(formerStampKey({ ...resource, probe: conditionProbe(sh`false`) }));
   });
 });
 
 it('a command with a user keeps the handler key of earlier releases', () => {
-  expect(resourceKey(command('a', { user: 'app', cwd: '/srv', run: sh`true`, unless: sh`false` }))).toBe(
+  expect(formerStampKey(command('a', { user: 'app', cwd: '/srv', run: sh`true`, unless: sh`false` }))).toBe(
     '2b976c8c9e09665433c253bc6dcdb82b',
   );
 });

@@ -6,7 +6,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { connectLocal } from '../../../lib/connection/index.ts';
 import { parseStates } from '../../../lib/engine/results.ts';
 import { command, output, secret, sh, tasks, waitFor } from '../../../lib/index.ts';
-import { resourceKey } from '../../../lib/resources/handlers/watch.ts';
+import { formerStampKey } from '../../../lib/migrations/handler-keys.ts';
 import { runLocalPlay } from '../../support/local-play.ts';
 import { probeOn, shells, tempDir } from '../../support/resource-harness.ts';
 
@@ -59,7 +59,9 @@ test.each(shells)('a check gets a secret under its own name only, and its output
 });
 
 test('a secret variable is no part of the key of handler state', () => {
-  const keys = (env) => declareAll(sh`true`, { user: 'app', env: { B: 'b', ...env } }).map(resourceKey);
+  const commands = (env) =>
+    declareAll(sh`true`, { user: 'app', env: { B: 'b', ...env } }).filter((each) => each.effect !== 'wait');
+  const keys = (env) => commands(env).map(formerStampKey);
   expect(keys({ A: secret(password) })).toEqual(keys({}));
 });
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import * as k from '../../../lib/index.ts';
 import { restorablePaths } from '../../../lib/resources/handlers/rollback.ts';
-import { changedFiles, resourceKey, shortHash } from '../../../lib/resources/handlers/watch.ts';
+import { changedFiles, hasFreeId } from '../../../lib/resources/handlers/watch.ts';
 import { traitsOf } from '../../../lib/resources/traits.ts';
 
 const site = k.file('/etc/site.conf', { content: 'a' });
@@ -24,8 +24,8 @@ it('lets a copy override one trait', () => {
 });
 
 it('keeps the handler keys that copies had in 0.16', () => {
-  expect(resourceKey({ ...migrate })).toBe(shortHash('command', 'migrate', migrate.probe.key ?? ''));
-  expect(resourceKey({ ...migrate, kind: 'schema' })).toBe(shortHash('schema', 'migrate', ''));
-  expect(resourceKey({ ...migrate, traits: { installsPackages: true } })).toBe(shortHash('command', 'migrate', ''));
+  expect(hasFreeId({ ...migrate })).toBe(true);
+  expect(hasFreeId({ ...migrate, kind: 'schema' })).toBe(false);
+  expect(hasFreeId({ ...migrate, traits: { installsPackages: true } })).toBe(false);
   expect(changedFiles({ ...k.absent('/etc/a'), kind: 'vhostAbsent' })).toEqual(['/etc/a']);
 });

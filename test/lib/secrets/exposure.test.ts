@@ -4,8 +4,6 @@ import { asKonvergeError } from '../../../lib/core/errors.ts';
 import { acceptNotes, type Ensurable, file, ini, jsonKeys, secret, tasks, unit } from '../../../lib/index.ts';
 import { formatFailure } from '../../../lib/report/failure.ts';
 import { toRunError } from '../../../lib/report/json.ts';
-import { pathScript } from '../../../lib/resources/files/path-script.ts';
-import { probeText } from '../../../lib/resources/handlers/former-probes.ts';
 
 test.each(['c4n4ry-0123456789-abcdefghij', '{"user": "ada",\n"password": c4n4ry-0123456789-abcdefghij}'])(
   'the error of JSON.parse quotes no part of the secret %j',
@@ -49,11 +47,4 @@ test.each([ini, jsonKeys])('%o refuses a secret in a public file without a mode'
   await expect(ensuring(keys('/etc/shop', { values }))).rejects.toThrow('every user can read it');
   expect((await ensuring(keys('/etc/shop', { values, mode: 0o644 }))).notes).toEqual([]);
   expect((await ensuring(acceptNotes(keys('/etc/shop', { values }), 'secret-in-public-file'))).notes).toEqual([]);
-});
-
-test("reading the directories above a file does not change the key of a resource with that file's probe", () => {
-  const { probe, evidence } = file('/srv/shop/config', { content: 'text' });
-  const former = pathScript({ path: '/srv/shop/config', checksum: true, expected: evidence?.digest });
-  expect(probe.script.text).not.toBe(former.text);
-  expect(probeText(probe)).toBe(former.text);
 });

@@ -7,11 +7,13 @@ import {
   file,
   onChange,
   type RoleContext,
+  type Script,
   service,
   sh,
-  stat,
+  tasks,
 } from '../../../../lib/index.ts';
 import { fixture } from '../../../compat/formats/fixtures.ts';
+import { appRole } from '../../../compat/formats/handler-roles.ts';
 import { sandboxHost } from '../../../support/sandbox-host.ts';
 
 const handlers: [string, (resource: AnyResource, name: string) => AnyResource][] = [
@@ -43,9 +45,16 @@ describe.each(handlers)('a pending %s', (_, createHandler) => {
   test('of 982a50a9 runs once', async () => {
     const host = await sandboxHost();
     const keys = JSON.parse(readFileSync(fixture('982a50a9/handler-keys.json'), 'utf8'));
-    await host.box.put(`/var/lib/konverge/changes/${keys.stat}`, 'a-uuid\n');
+    await host.box.put(`/var/lib/konverge/changes/${keys['own probe']}`, 'a-uuid\n');
+    await host.box.put('/a', '');
     await host.box.put('/etc/ready', '');
-    const custom = { kind: 'custom', id: 'x', probe: stat('/srv/app'), diff: () => [], apply: async () => {} };
+    const custom = {
+      kind: 'custom',
+      id: 'x',
+      probe: { script: sh`cat /a`, parse: String },
+      diff: () => [],
+      apply: async () => {},
+    };
     expect(await host.run(role(custom))).toEqual([expect.stringMatching(/ web$/)]);
     expect(await host.run(role(custom))).toEqual([]);
   });
@@ -53,20 +62,57 @@ describe.each(handlers)('a pending %s', (_, createHandler) => {
 
 test('two roles with the same names for a command and its handler keep their own pending change', async () => {
   const host = await sandboxHost();
-  const role =
-    (app: string) =>
-    ({ ensure }: RoleContext) => {
-      const migrate = command('migrate', { run: sh`touch /etc/${app}`, unless: sh`test -e /etc/${app}` });
-      return ensure(
-        migrate,
-        interruption,
-        onChange('restart', { of: [migrate], run: sh`echo ${app} >>"$MEMORY/ran"` }),
-      );
-    };
-  await expect(host.run(role('shop'))).rejects.toThrow('interruption');
+  await host.shell(sh`mkdir /etc/web`);
+  await expect(host.run(appRole('shop', 1))).rejects.toThrow('interruption');
   await host.box.put('/etc/ready', '');
-  for (const app of ['blog', 'shop', 'blog', 'shop']) await host.run(role(app));
+  for (const app of ['blog', 'shop', 'blog', 'shop']) await host.run(appRole(app, 1));
   expect(await host.log('ran')).toBe('blog\nshop\n');
+});
+
+describe.each(handlers)('a second %s of one command', (_name, createHandler) => {
+  const issue = () => command('issue', { run: sh`touch /etc/issued`, unless: sh`test -e /etc/issued` });
+  const first = (resource: AnyResource) => onChange('first', { of: [resource], run: sh`:` });
+  const pause = { script: sh`:`, parse: () => 0 };
+
+  test('runs once for each change if it follows a read in another role', async () => {
+    const host = await sandboxHost();
+    const roles = [
+      tasks('a', ({ ensure }) => ensure(issue(), first(issue()))),
+      tasks('b', async ({ ensure, read }) => {
+        await read(pause);
+        await ensure(issue(), createHandler(issue(), 'web'));
+        await ensure(createHandler(issue(), 'web'));
+      }),
+    ];
+    const all = ['command issue', 'onChange first', expect.stringMatching(/ web$/)];
+    for (const _ of [1, 2]) {
+      expect(await host.play(roles)).toEqual(all);
+      expect(await host.play(roles)).toEqual([]);
+      await host.shell(sh`rm /etc/issued`);
+    }
+  });
+
+  test('stays pending in a role that the failed run has not reached', async () => {
+    const host = await sandboxHost();
+    const roles = [
+      tasks('a', ({ ensure }) => ensure(issue(), interruption)),
+      tasks('b', ({ ensure }) => ensure(issue(), createHandler(issue(), 'web'))),
+    ];
+    await expect(host.play(roles)).rejects.toThrow('interruption');
+    await host.box.put('/etc/ready', '');
+    expect(await host.play(roles)).toEqual([expect.stringMatching(/ web$/)]);
+    expect(await host.play(roles)).toEqual([]);
+  });
+});
+
+test('the names of the stored state do not depend on a script', async () => {
+  async function listState(unless: Script) {
+    const host = await sandboxHost();
+    const migrate = command('migrate', { run: sh`touch /etc/done`, unless });
+    await host.run(({ ensure }) => ensure(migrate, ...handlers.map(([, create]) => create(migrate, 'web'))));
+    return host.shell(sh`cd /var/lib/konverge; ls changes handlers; sed -n '2s/[:=][^ ]*//gp' units/web`);
+  }
+  expect(await listState(sh`test -e /etc/done`)).toBe(await listState(sh`[ -f /etc/done ]`));
 });
 
 describe('a file that is newer than its unit, and has no stamp', () => {

@@ -1,8 +1,8 @@
 // Releases up to 0.6.1 wrote no stamp before they changed a file, so a restart that they left pending looks like a
 // foreign edit. The lock file shows when such a release ran. It lasts until the next boot, which restarts every unit.
 
-import { lines, type Script, sh } from '../../script/sh.ts';
-import { rootLockFile, rootStateDir } from '../../script/state-dir.ts';
+import { lines, type Script, sh } from '../script/sh.ts';
+import { rootLockFile, rootStateDir } from '../script/state-dir.ts';
 
 /** The time in which such a release may have written files, in microseconds since the epoch. */
 export interface UnstampedPeriod {

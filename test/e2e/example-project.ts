@@ -18,28 +18,32 @@ export const exampleInventory = labInventory('web-and-database');
 export const runExample = (name: string, ...args: readonly string[]): SiteRun =>
   playbook(examplePlaybook(name), ...exampleInventory, ...args);
 
-/** Runs a command line that starts with `npx konverge` in the copy of the project. */
-export const inProject = (line: string, input = ''): string =>
-  execSync(line.replace('npx konverge', `node ${resolve('dist/program.js')}`), {
-    cwd: exampleProject,
+/** Runs a command line that starts with `npx konverge` in a copy of the project. */
+export const inProject = (line: string, input = '', folder = exampleProject, konverge = '.'): string =>
+  execSync(line.replace('npx konverge', `node ${resolve(konverge, 'dist/program.js')}`), {
+    cwd: folder,
     // `secrets keygen` writes to the home directory.
-    env: { ...process.env, HOME: exampleProject, KONVERGE_TYPE_CHECK: undefined },
+    env: { ...process.env, HOME: folder, KONVERGE_TYPE_CHECK: undefined },
     encoding: 'utf8',
     input,
     stdio: 'pipe',
   });
 
-/** Resets the hosts, and runs the README's commands that create the secrets. */
+/** Runs the README's commands that create the secrets, with the example and the program of that built konverge. */
+export function createSecrets(folder: string, konverge = '.'): void {
+  vi.stubEnv('KONVERGE_AGE_IDENTITY_FILE', join(folder, '.config/konverge/age.txt'));
+  const commands = readFileSync(join(konverge, example, 'README.md'), 'utf8').match(/^npx konverge secrets .*/gm) ?? [];
+  for (const line of commands) inProject(line, '', folder, konverge);
+}
+
+/** Resets the hosts, and creates a copy of the project with its secrets. */
 export function startExample(): void {
   lab('reset', ...exampleHosts);
 
   rmSync(exampleProject, { recursive: true, force: true });
   cpSync(`${example}/group_vars`, join(exampleProject, 'group_vars'), { recursive: true });
   writeFileSync(join(exampleProject, 'package.json'), '{}');
-  vi.stubEnv('KONVERGE_AGE_IDENTITY_FILE', join(exampleProject, '.config/konverge/age.txt'));
-
-  const commands = readFileSync(`${example}/README.md`, 'utf8').match(/^npx konverge secrets .*/gm) ?? [];
-  for (const line of commands) inProject(line);
+  createSecrets(exampleProject);
 }
 
 export const showPassword = (user: string): string =>

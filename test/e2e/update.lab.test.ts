@@ -6,23 +6,21 @@ proves:
   An update of konverge is no drift: hosts without a cluster
 */
 
-import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
-import { releases } from '../compat/corpus/project/program.ts';
-import { buildRelease, isInHistory } from '../compat/releases.ts';
+import { buildLastRelease, hasLastRelease, lastRelease } from '../compat/releases.ts';
 import { createRepository, exampleHosts } from '../lab/ansible-repository.ts';
 import { hostEntry } from '../lab/host-entry.ts';
 import { setVars } from '../lab/quick-start.ts';
 import { ansibleEnvironment } from '../support/ansible.ts';
+import { createSecrets } from './example-project.ts';
 import { changed, expectSuccess, lab, runNode, ssh } from './site.ts';
 
 // The previous release converges its own example projects. The checkout must then find nothing to change.
 // The scenario previous-release does the same for a cluster.
 
-const release = releases.at(-1) ?? '';
 const hosts = Object.values(exampleHosts);
 const host = exampleHosts.web_01;
 const work = mkdtempSync(join(tmpdir(), 'konverge-update-'));
@@ -48,8 +46,7 @@ export const inventory = {
 
 interface Example {
   /** Returns the folder of a project that is ready to run. */
-  readonly prepare: (source: string) => string;
-  readonly playbooks: readonly string[];
+  readonly prepare: (source: string, konverge: string) => string;
   /** A manual edit on the host, with which the check must fail. */
   readonly edit: string;
 }
@@ -61,7 +58,6 @@ const examples: Readonly<Record<string, Example>> = {
       setVars(folder, { base: { packages: ['rsync'] } });
       return folder;
     },
-    playbooks: ['site'],
     edit: 'echo edited >>/etc/motd',
   },
   'docs/examples/first-run': {
@@ -70,24 +66,15 @@ const examples: Readonly<Record<string, Example>> = {
       setVars(folder, { dir: '/opt' });
       return folder;
     },
-    playbooks: ['site'],
     edit: 'echo edited >>/opt/app.conf',
   },
   'docs/examples/web-and-database': {
-    prepare(source) {
+    prepare(source, konverge) {
       const folder = copyProject(source);
-      writeFileSync(join(folder, 'group_vars/db.yaml'), 'postgres: { name: shop, password: example-password }\n', {
-        flag: 'a',
-      });
-
-      const args = 'req -x509 -newkey ed25519 -nodes -subj /CN=www.example.com -keyout - -out -'.split(' ');
-      const pem = execFileSync('openssl', args, { encoding: 'utf8', stdio: 'pipe' });
-      const [key, certificate] = pem.split(/(?=-----BEGIN CERTIFICATE)/);
-      vi.stubEnv('SITE_KEY', key);
-      vi.stubEnv('SITE_CERTIFICATE', certificate);
+      useKonverge(folder, konverge);
+      createSecrets(folder, konverge);
       return folder;
     },
-    playbooks: ['site', 'postgres'],
     edit: 'systemctl stop nginx',
   },
   'docs/examples/ansible-repository': {
@@ -100,7 +87,6 @@ const examples: Readonly<Record<string, Example>> = {
       repository.migrate();
       return repository.folder;
     },
-    playbooks: ['site'],
     edit: 'echo edited >>/etc/motd',
   },
 };
@@ -110,18 +96,19 @@ function useKonverge(project: string, konverge: string) {
   rmSync(join(project, 'node_modules'), { recursive: true, force: true });
   mkdirSync(join(project, 'node_modules'));
   symlinkSync(konverge, join(project, 'node_modules/konverge'));
-  writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+  // With an id, as from `init`, the host keeps a record of the playbook.
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge: { id: 'example' } }));
 
   return (...args: readonly string[]) => runNode([join(konverge, 'dist/program.js'), ...args, '--json'], project);
 }
 
 afterAll(() => rmSync(work, { recursive: true }));
 
-describe.runIf(isInHistory(release))(`an update from ${release}`, () => {
+describe.runIf(hasLastRelease())(`an update from ${lastRelease}`, () => {
   let previous = '';
 
   beforeAll(async () => {
-    previous = await buildRelease(release);
+    previous = await buildLastRelease();
   });
   afterAll(() => void lab('stop', ...hosts));
 
@@ -130,21 +117,19 @@ describe.runIf(isInHistory(release))(`an update from ${release}`, () => {
     expect(Object.keys(examples)).toEqual(expect.arrayContaining(folders));
   });
 
-  describe.each(Object.entries(examples))('%s', (path, { prepare, playbooks, edit }) => {
+  describe.each(Object.entries(examples))('%s', (path, { prepare, edit }) => {
     beforeEach(() => void lab('reset', ...hosts));
 
     test('is no drift, and a manual edit still is', () => {
-      const project = prepare(join(previous, path));
+      const project = prepare(join(previous, path), previous);
 
       const before = useKonverge(project, previous);
-      for (const playbook of playbooks) expect(changed(expectSuccess(playbook, before(playbook)))).not.toEqual([]);
+      expect(changed(expectSuccess('site', before('site')))).not.toEqual([]);
 
       const after = useKonverge(project, resolve('.'));
-      for (const playbook of playbooks) {
-        const check = after(playbook, '--check', '--exit-code');
-        expect(changed(check)).toEqual([]);
-        expect(expectSuccess(`${playbook} --check --exit-code`, check).resources).not.toEqual([]);
-      }
+      const check = after('site', '--check', '--exit-code');
+      expect(changed(check)).toEqual([]);
+      expect(expectSuccess('site --check --exit-code', check).resources).not.toEqual([]);
 
       ssh(host, edit);
       expect(after('site', '--check', '--exit-code').code).toBe(5);

@@ -48,7 +48,6 @@ test.each([
   ['test/labels/a.test.ts', 'unit', true],
   ['test/e2e/a.lab.test.ts', 'lab', false],
   ['test/bench/a.sandbox.test.ts', 'sandbox', false],
-  ['test/compat/projects/c4248c2/index.test.ts', 'unit', false],
   ['test/lib/helper.ts', 'unit', false],
 ])('%s has the tier %s; `check` runs it: %s', (file, tier, isChecked) => {
   expect([tierOf(file), isCheckedTest(file)]).toEqual([tier, isChecked]);

@@ -4,36 +4,15 @@ import { join } from 'node:path';
 import { z } from 'zod';
 import { installIn } from '../../support/install-package.ts';
 
-/** The folder in test/compat/projects for each release. */
-export const projects = {
-  '4f2525c': '4f2525c',
-  c4248c2: 'c4248c2/starter',
-  '982a50a9': '982a50a9',
-  '2bd74bb0': '2bd74bb0',
-  c7a1e1a1: 'c7a1e1a1',
-  b23291c8: 'b23291c8',
-  '4b486168': 'b23291c8',
-  e6a9f0fa: 'b23291c8',
-  f414ecc6: 'f414ecc6',
-  a88fb637: 'a88fb637',
-  '76bafa38': '76bafa38',
-  '1bcef78e': '76bafa38',
-  '44aa85de': '76bafa38',
-  '371570b9': '76bafa38',
-  '387ac8fb': '76bafa38',
-  '9420dc9c': '76bafa38',
-  c637b682: '76bafa38',
-  '066a1e2f': '76bafa38',
-} as const;
-
 const toLines = (text: string): readonly string[] => [...new Set(text.split('\n').filter((line) => line !== ''))];
 
-/** Runs plan.mjs in a copy of a project in the empty `folder`. `konverge` is a built checkout; default: this one. */
-export function observePlan(folder: string, project: string, konverge?: string): readonly string[] {
-  cpSync(join(import.meta.dirname, '../projects', project), folder, { recursive: true });
+/** Runs plan.mjs in the empty `folder`, on the starter of `release`. `konverge` is a built checkout; default: this one. */
+export function observePlan(folder: string, release: string, konverge?: string): readonly string[] {
+  for (const path of ['hosts.ts', 'group_vars'])
+    cpSync(join(release, 'starter/cluster', path), join(folder, path), { recursive: true });
   cpSync(join(import.meta.dirname, 'plan.mjs'), join(folder, 'plan.mjs'));
   installIn(folder, konverge);
-  const args = ['--no-deprecation', '--import', 'tsx', 'plan.mjs'];
+  const args = ['--import', 'tsx', 'plan.mjs'];
   return toLines(execFileSync(process.execPath, args, { cwd: folder, encoding: 'utf8' }));
 }
 

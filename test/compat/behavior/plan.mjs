@@ -1,16 +1,18 @@
 // Prints the resolved vars, steps and planned resources of the project in the working directory. It contacts no host,
-// and uses only what every release exports.
-import { existsSync } from 'node:fs';
+// and uses only documented exports.
 import { resolve } from 'node:path';
-import { clusterOf, loadInventory, play, secret } from 'konverge';
+import { hostSet, loadInventory, play, secret } from 'konverge';
+import { site } from 'konverge/playbooks/site';
 import { sysctl } from 'konverge/roles/sysctl';
 
 const { inventory } = await import(resolve('hosts.ts'));
-const { site } = await import(
-  existsSync('playbooks/site.ts') ? resolve('playbooks/site.ts') : 'konverge/playbooks/site'
-);
 const loaded = await loadInventory(inventory, { file: resolve('hosts.ts') });
-const cluster = clusterOf(loaded, site.optional);
+const cluster = {
+  all: hostSet(loaded.hosts),
+  group: (...names) => hostSet(loaded.hosts.filter(({ groups }) => names.some((name) => groups.includes(name)))),
+  leaving: hostSet([]),
+  folder: loaded.folder,
+};
 const hosts = [loaded.hosts[0], loaded.hosts.at(-1)];
 
 const factsOf = ({ name, address }) => ({
@@ -44,7 +46,7 @@ async function listResources(step, host) {
     facts: factsOf(host),
     check: true,
     inventory: loaded.hosts,
-    lost: new Set(),
+    failedHosts: new Set(),
     note: () => {},
     ensure,
     read,

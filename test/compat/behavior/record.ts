@@ -1,14 +1,11 @@
-// `npx tsx test/compat/behavior/record.ts COMMIT`, as root: builds that release from the git history, and writes what it
-// does to COMMIT.txt. Add its project to `projects` first. Record a release once.
+// `npx tsx test/compat/behavior/record.ts`, as root: builds the last release from the git history, and writes what it
+// does to recorded.txt.
 
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { buildRelease } from '../releases.ts';
-import { observeEvents, observePlan, projects } from './observe.ts';
-
-const [commit, project] = Object.entries(projects).find(([name]) => name === process.argv[2]) ?? [];
-if (commit === undefined || project === undefined) throw new Error(`name one of ${Object.keys(projects).join(', ')}`);
+import { buildLastRelease, lastRelease } from '../releases.ts';
+import { observeEvents, observePlan } from './observe.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'konverge-record-'));
 // The edit of a file in a private directory has a shorter diff.
@@ -20,12 +17,13 @@ function createFolder(name: string): string {
 }
 
 try {
-  const release = await buildRelease(commit);
+  const release = await buildLastRelease();
   const lines = [
-    ...observePlan(createFolder('plan'), project, release),
+    ...observePlan(createFolder('plan'), release, release),
     ...observeEvents(createFolder('run'), release),
   ];
-  writeFileSync(join(import.meta.dirname, `${commit}.txt`), `${lines.join('\n')}\n`);
+  writeFileSync(join(import.meta.dirname, 'recorded.txt'), `# ${lastRelease}\n${lines.join('\n')}\n`);
+  writeFileSync(join(import.meta.dirname, 'changed.txt'), '');
 } finally {
   rmSync(folder, { recursive: true });
 }

@@ -39,6 +39,16 @@ test("a playbook's record of 0.19.0 marks the entries that follow a command's ou
   expect(entries.filter(({ followsOutput }) => followsOutput)).toMatchObject([{ name: '/srv/token' }]);
 });
 
+test("a playbook's record of 0.22.1 has checksums, and marks a group that was there before its user", () => {
+  const name = 'site-34a8d92ba7ba4a6e';
+  const records = new Map([[name, parseRecord(name, readFileSync(fixture(`962a6bba/${name}.json`), 'utf8'))]]);
+  const owner = { project: 'shop', playbook: 'site', file: 'playbooks/site.ts', inventory: 'hosts.ts', host: 'here' };
+  expect(selectRecord(records, owner, () => false)).toMatchObject({
+    status: 'valid',
+    entries: [{ checksum: '01ea' }, { checksum: 'secret' }, { name: 'ada', foundGroup: true }],
+  });
+});
+
 test("a role's record of 0.19.0 names the playbook that made each entry", () => {
   expect(parseRecord('demo', readFileSync(fixture('371570b9/role-record.json'), 'utf8'))).toMatchObject({
     status: 'valid',

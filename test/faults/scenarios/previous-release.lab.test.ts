@@ -9,7 +9,7 @@ proves:
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, expect, vi } from 'vitest';
-import { releases } from '../../compat/corpus/project/program.ts';
+import { lastRelease as release } from '../../compat/releases.ts';
 import { addVars } from '../../e2e/adoption.ts';
 import { expectWorkingCluster, resetHosts } from '../../e2e/cluster.ts';
 import { project } from '../../e2e/project.ts';
@@ -24,7 +24,6 @@ import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
 import { reset, restoreFrom } from './steps.ts';
 
-const release = releases.at(-1) ?? '';
 const machine = bundle.host;
 const { address } = hosts[machine];
 const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true };

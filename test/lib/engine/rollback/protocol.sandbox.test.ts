@@ -112,10 +112,10 @@ test('a role does not confirm the change of another, and a note names what is le
   expect([shopOf(machine), machine.file('blog'), machine.hasSavedState()]).toEqual([original, 'good blog 1', false]);
 });
 
-test('that also holds for the state that a killed run of 066a1e2f has left', async () => {
+test.each(['066a1e2f', '962a6bba'])('that also holds for the state of a killed run of %s', async (release) => {
   const [machine] = await startDeployed(1);
   await machine.shell(sh`echo broken >/opt/shop.conf && systemctl restart app &&
-tar -C /var/lib/konverge -xzf ${fixture('066a1e2f/rollback.tgz')}`);
+tar -C /var/lib/konverge -xzf ${fixture(`${release}/rollback.tgz`)}`);
 
   const { errors } = await deploy([machine], withShop('broken'));
   expect(errors).toEqual(['web1: shop does not work; rolled back the changes of an interrupted run']);

@@ -1,2 +1,0 @@
-journal:
-  maxUse: 500M

@@ -15,7 +15,7 @@ interface HelpPage {
 const descriptionColumn = 25;
 const pageWidth = 80;
 
-/** Renders a `--help` page. scripts/api/flags.ts parses the `Usage` line and the left column. */
+/** Renders a `--help` page. */
 export function formatHelp({ usage, description, options, notes, exitCodes }: HelpPage): string {
   const sections = Object.entries(options)
     .filter(([, specs]) => Object.keys(specs).length > 0)

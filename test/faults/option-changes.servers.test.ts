@@ -17,7 +17,7 @@ import { compareSnapshots, takeSnapshot } from './option-changes/snapshot.ts';
 import { activityLog, type Difference, type OptionChange, type Walk } from './option-changes/walk.ts';
 
 // One host gets the old declaration and then the new one, and a second host gets them in the other order. Each must end
-// as the other began. test/architecture/option-changes.test.ts checks that every resource and option has a case.
+// as the other began. test/architecture/option-changes.sandbox.test.ts checks that every resource and option has a case.
 
 beforeAll(createFixtures);
 beforeEach(serveArchives);

@@ -56,6 +56,15 @@ export function cloneInto(folder: string): void {
   symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
 }
 
+/** Returns the path of the packed checkout. Unless `npm test` has packed it already, it is built below `folder`. */
+export async function packInto(folder: string): Promise<string> {
+  const packed = process.env['KONVERGE_TEST_PACKAGE'];
+  if (packed !== undefined) return packed;
+  cloneInto(join(folder, 'clone'));
+  await succeed(join(folder, 'clone'), 'npm pack --ignore-scripts=false --pack-destination ..');
+  return join(folder, `konverge-${manifest.version}.tgz`);
+}
+
 export function writeFiles(folder: string, files: Iterable<readonly [string, string]>): void {
   for (const [path, text] of files) {
     mkdirSync(dirname(join(folder, path)), { recursive: true });

@@ -44,7 +44,7 @@ jobs:
     env:
       KONVERGE_ALL_TESTS: "1"
     steps:
-      # The compatibility tests build earlier releases from the history.
+      # The compatibility tests build the last release from the history.
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0

@@ -1,4 +1,4 @@
-// Chooses the version of a component that the operator has not set. See docs/compatibility.md.
+// Chooses the version of a component that the operator has not set. See docs/operations/upgrade.md.
 
 import type { Context, HostHandle } from '../../lib/index.ts';
 import { compareVersions, getPins } from '../../lib/internal.ts';

@@ -5,8 +5,8 @@ export type Tier = (typeof tiers)[number];
 /** Reads the tier from the name: `x.sandbox.test.ts` is a sandbox test, and `x.test.ts` a unit test. */
 export const tierOf = (file: string): Tier => tiers.find((tier) => file.endsWith(`.${tier}.test.ts`)) ?? 'unit';
 
-/** The folders in test/ that `npm run check` leaves out: they have suites of their own, or are frozen projects. */
-export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'lab', 'compat/projects'].map(
+/** The folders in test/ that `npm run check` leaves out: they have suites of their own. */
+export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'lab'].map(
   (folder) => `test/${folder}/`,
 );
 
@@ -20,12 +20,12 @@ export const backgroundFiles: readonly string[] = [
   'test/entries/clone.sandbox.test.ts',
   'test/compat/behavior/behavior.sandbox.test.ts',
   'test/compat/formats/runs.sandbox.test.ts',
-  'test/compat/projects.servers.test.ts',
+  'test/compat/manual/manual.servers.test.ts',
   'test/docs/inventory.sandbox.test.ts',
   'test/docs/playbooks.sandbox.test.ts',
   'test/docs/register.sandbox.test.ts',
   'test/package/package.servers.test.ts',
-  'test/compat/corpus/corpus.servers.test.ts',
+  'test/compat/host-state/host-state.servers.test.ts',
 ];
 
 /** Whether `npm run check` runs this file, given relative to the repository. */

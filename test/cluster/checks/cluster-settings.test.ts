@@ -10,6 +10,7 @@ const mirror = 'mirror: { kubernetesPackages: "http://m/k8s", imageRepository: m
 test.each<[Layers, ...string[]]>([
   [{ all: 'coredns: { upstreams: [9.9.9.9], stubDomains: { consul: ["172.16.0.99:8600"] } }' }],
   [{ all: 'coredns: { upstreams: ["2001:db8::53"] }' }, 'error coredns.upstreams'],
+  [{ all: 'coredns: { upstreams: [192.0.2.53, "2001:db8::53"] }' }, 'note coredns.upstreams'],
   [{ all: 'coredns: { stubDomains: { corp: ["[2001:db8::53]:5353"] } }' }, 'error coredns.stubDomains.corp'],
   [
     { all: 'coredns: { upstreams: [169.254.20.10] }, addons: { nodelocal-dns: true }' },

@@ -1,9 +1,13 @@
+import { hash } from 'node:crypto';
 import { expect, it, onTestFinished } from 'vitest';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
+import { archive } from '../../../../lib/resources/files/archive.ts';
 import { disks, mounts } from '../../../../lib/resources/probes/storage.ts';
 import { type MountOptions, mount, mountAbsent } from '../../../../lib/resources/system/mount.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
+import { serve } from '../../../support/file-server.ts';
 import { converge, type Shell, shells } from '../../../support/resource-harness.ts';
+import { sandboxHost } from '../../../support/sandbox-host.ts';
 import { badInput, expectFailure, type Machine, machine } from '../machine.ts';
 import { prepareSshfs, sshfs } from './sshfs.ts';
 
@@ -230,4 +234,22 @@ it('reads the mounts and the disks', async () => {
   const listed = await host.sh(sh`lsblk -nrbp -o NAME,TYPE,SIZE`);
   const found = await host.read(disks());
   expect(found.map(({ path, type, size }) => `${path} ${type} ${size}`).join('\n')).toBe(listed);
+});
+
+it('unmounts a volume that an archive of the same run has filled', async () => {
+  const { run, shell } = await sandboxHost({ folders: ['/srv', '/run', '/var/cache'] });
+  await shell(sh`cd /run; echo 1 >tool; tar -cf /run/tool.tar tool`);
+  const body = Buffer.from(await shell(sh`base64 /run/tool.tar`), 'base64');
+  const { url } = await serve({ '/tool.tar': { body } });
+  const source = { urls: [`${url}/tool.tar`], sha256: hash('sha256', body) };
+
+  const changed = await run(({ ensure }) =>
+    ensure(
+      mount('/srv/volume', tmpfs),
+      archive('/srv/volume/bin', { ...source, name: 'tool', members: { tool: 'tool' } }),
+      mountAbsent('/srv/volume'),
+    ),
+  );
+  expect(changed).toHaveLength(3);
+  expect(await shell(sh`findmnt /srv/volume; ls /srv/volume`)).toBe('');
 });

@@ -1,10 +1,7 @@
-// A program that the corpus cannot express, because its hosts have no connection to lose. Up to 0.18.2 it succeeded by
-// running the script again, and from 0.19.0 to 0.20.3 it failed.
-
 import { expect, test } from 'vitest';
-import { file, output, sh } from '../../lib/index.ts';
-import { runWithCut, startServer, transports } from '../lib/engine/cut-connection.ts';
-import { machine } from '../lib/resources/machine.ts';
+import { file, output, sh } from '../../../lib/index.ts';
+import { machine } from '../resources/machine.ts';
+import { runWithCut, startServer, transports } from './cut-connection.ts';
 
 test.each(transports)(
   'a role gets the output of a script whose connection drops once (%s)',

@@ -1,29 +1,8 @@
-// What a program of the corpus is, and what several programs share.
+// What a program is, and what several programs share.
 
 import { hash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { command, type Ensurable, type RoleContext, sh } from 'konverge';
-
-/** The releases that the checkout is compared with, oldest first. */
-export const releases = [
-  '982a50a9',
-  '2bd74bb0',
-  'c7a1e1a1',
-  'b23291c8',
-  '4b486168',
-  'e6a9f0fa',
-  'f414ecc6',
-  'a88fb637',
-  '76bafa38',
-  '1bcef78e',
-  '44aa85de',
-  '371570b9',
-  '387ac8fb',
-  '9420dc9c',
-  'c637b682',
-  '066a1e2f',
-] as const;
-export type Release = (typeof releases)[number];
 
 export type Role = (context: RoleContext) => Promise<unknown>;
 
@@ -31,9 +10,7 @@ export type Role = (context: RoleContext) => Promise<unknown>;
 export interface Run {
   readonly role: Role;
   readonly flags?: readonly string[];
-  /** The project's strict level. Its types are not checked. */
-  readonly strict?: number;
-  /** The run must fail, and the oldest release prints this text. Otherwise it must exit 0. */
+  /** The run must fail, and the last release prints this text. Otherwise it must exit 0. */
   readonly failsWith?: string;
 }
 
@@ -42,9 +19,9 @@ export interface Program extends Run {
   readonly files?: Readonly<Record<string, string | Buffer>>;
   /** A script that prepares the host once the files are written. */
   readonly setup?: string;
-  /** A run before the update: the earlier release makes it, and each side continues from its result. */
-  readonly previous?: Partial<Run> & {
-    /** A role that the earlier release has converged before that. */
+  /** The run before the update: the last release makes it, and each side continues from its result. */
+  readonly previous: Partial<Run> & {
+    /** A role that the last release has converged before that. */
     readonly after?: Role;
   };
   /** A script that prints results other than files. */
@@ -52,21 +29,7 @@ export interface Program extends Run {
   /** Without this, a program that succeeds must have a result, so that a mistake in it cannot pass as "no difference". */
   readonly changesNothing?: true;
   readonly needsApiServer?: true;
-  /** The first release that can run the program. Default: the oldest. */
-  readonly since?: Release;
-  /** A release that broke the program. It must differ from the oldest one, and the checkout is not compared with it. */
-  readonly brokenIn?: Release;
-  /** The last release with that fault. Default: `brokenIn`. */
-  readonly brokenUntil?: Release;
 }
-
-export const isBrokenIn = (release: Release, { brokenIn, brokenUntil = brokenIn }: Program): boolean =>
-  brokenIn !== undefined &&
-  brokenUntil !== undefined &&
-  releases.slice(releases.indexOf(brokenIn), releases.indexOf(brokenUntil) + 1).includes(release);
-
-/** Programs by their titles, which must be unique. */
-export type Programs = Readonly<Record<string, Program>>;
 
 /** A role with one `ensure` call. The resources are created in the role, where `from` can find its files. */
 export const ensures =
@@ -90,10 +53,8 @@ InvocationID=first
 ExecMainStartTimestamp=Fri 2021-01-01 00:00:00.000000 UTC
 END`;
 
-export const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
-
 /** The URL and checksum of an archive in /srv/fixtures. */
-export const served = (name: 'tool.tar.gz' | 'tool.zip' | 'helm.tar.gz') => ({
+export const served = (name: 'tool.tar.gz' | 'tool.zip') => ({
   urls: [`${process.env['FIXTURES_URL']}/${name}`],
   sha256: hash('sha256', readFileSync(`/srv/fixtures/${name}`)),
 });

@@ -5,8 +5,8 @@ export const baseHost: Pick<Program, 'files' | 'setup'> = {
   files: { '/srv/group_vars/all.yaml': '{}\n', '/etc/default/useradd': 'HOME=/srv/home\nSHELL=/bin/sh\n' },
   setup: `
 mkdir -p "$MEMORY" /run/lock /srv/home /srv/role/files /run/journal /etc/cron.d
-rm -rf /var/lib/konverge /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /etc/yum.repos.d/*
-rm -rf /root/.bashrc /root/.gitconfig /root/.rpmdb /var/lib/rpm
+rm -rf /var/lib/konverge /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
+rm -rf /root/.bashrc /root/.gitconfig
 # konverge replaces PATH, so the stubs and other programs go into its first directory.
 for folder in $PROGRAM_FOLDERS; do ln -sf "$folder"/* /usr/local/sbin; done
 cp -R "$FIXTURES" /srv/fixtures

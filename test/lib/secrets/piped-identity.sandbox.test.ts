@@ -1,10 +1,10 @@
-// A pipe can be read only once. The corpus cannot express this, because its programs are roles.
+// A pipe can be read only once.
 
 import { rmSync } from 'node:fs';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { repository } from '../docs/pages.ts';
-import { shell } from '../package/project.ts';
-import { ageBlock, createTestIdentity } from '../support/age-identities.ts';
+import { repository } from '../../docs/pages.ts';
+import { shell } from '../../package/project.ts';
+import { ageBlock, createTestIdentity } from '../../support/age-identities.ts';
 
 const owner = await createTestIdentity();
 

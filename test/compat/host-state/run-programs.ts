@@ -1,4 +1,4 @@
-// Runs programs under the earlier releases and under the checkout.
+// Runs programs under the last release and under the checkout.
 
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
@@ -11,30 +11,29 @@ import { collectorEnvironment } from '../../support/collect-scripts.ts';
 import { installIn } from '../../support/install-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import { sandbox } from '../../support/sandbox.ts';
-import { buildRelease } from '../releases.ts';
+import { buildLastRelease } from '../releases.ts';
 import { addApiServer, createFixtures, installStubs } from './fixtures.ts';
 import type { Job, Result } from './project/driver.ts';
-import type { Program, Release } from './project/program.ts';
+import type { Program } from './project/program.ts';
 
-/** The results of one program under one release, and under the checkout from the same state. */
+/** The results of one program. */
 export interface Comparison {
-  readonly release: Release;
-  readonly previous: Result | undefined;
+  /** The first run, by the last release. */
+  readonly previous: Result;
+  /** The next run, by the last release. */
   readonly old: Result;
+  /** The next run, by the checkout. */
   readonly now: Result;
 }
 
-/** Returns the comparisons of each program, oldest release first. Call it in a test. */
-export async function runCorpus(
+/** Returns the results by title. Call it in a test. */
+export async function runPrograms(
   programs: readonly (readonly [string, Program])[],
-  selectReleases: (title: string, program: Program) => readonly Release[],
-): Promise<ReadonlyMap<string, readonly Comparison[]>> {
-  const used = [...new Set(programs.flatMap(([title, program]) => selectReleases(title, program)))];
-
+): Promise<ReadonlyMap<string, Comparison>> {
   // The drivers mount their own overlays. The sandbox supplies the stubs, and a folder in memory for the layers.
   const box = await sandbox();
   await installStubs(box);
-  const [{ folder, url }, built] = await Promise.all([createFixtures(), Promise.all(used.map(buildRelease))]);
+  const [{ folder, url }, release] = await Promise.all([createFixtures(), buildLastRelease()]);
   const clusterPath = programs.some(([, { needsApiServer }]) => needsApiServer) ? [await addApiServer(folder)] : [];
   const drive = await createDriver({
     ...fixedEnvironment,
@@ -45,27 +44,16 @@ export async function runCorpus(
   });
 
   const base = join(box.memory, 'base');
-  const plans = programs.map(([title, program], i) =>
-    planJobs(title, program, selectReleases(title, program), join(box.memory, `${i}`), base),
-  );
-  const pairs = plans.flatMap((plan) => plan.pairs);
-  await drive(root, [{ step: 'setup', layer: base, below: [] }, ...plans.map(({ setup }) => setup)]);
-  const oldJobs = (release: Release) =>
-    pairs.filter((pair) => pair.release === release).flatMap(({ previous, old }) => [previous ?? [], old].flat());
-  await Promise.all(used.map((release, i) => drive(`${built[i]}`, oldJobs(release))));
-  // Dealt out by job, because one program can have a job for each release. Three drivers keep two cores busy.
-  const newJobs = [...new Set(pairs.map(({ now }) => now))];
-  const thirds = [0, 1, 2].map((third) => newJobs.filter((_, i) => i % 3 === third));
-  await Promise.all(thirds.map((jobs) => drive(root, jobs)));
+  const plans = programs.map(([title], i) => ({ title, ...planJobs(title, join(box.memory, `${i}`), base) }));
+  const oldJobs = plans.flatMap(({ setup, previous, old }) => [setup, previous, old]);
+  const newJobs = plans.map(({ now }) => now);
+  await drive(release, [{ step: 'setup', layer: base, below: [] }, ...oldJobs]);
+  await drive(root, newJobs);
 
   const read = ({ layer }: Job): Result => JSON.parse(readFileSync(`${layer}.json`, 'utf8'));
-  const compare = ({ release, previous, old, now }: (typeof pairs)[number]): Comparison => ({
-    release,
-    previous: previous && read(previous),
-    old: read(old),
-    now: read(now),
-  });
-  return new Map(plans.map((plan) => [plan.title, plan.pairs.map(compare)]));
+  return new Map(
+    plans.map(({ title, previous, old, now }) => [title, { previous: read(previous), old: read(old), now: read(now) }]),
+  );
 }
 
 const fixedEnvironment = {
@@ -73,29 +61,25 @@ const fixedEnvironment = {
   HOME: '/root',
   MEMORY: '/run/stubs',
   NO_COLOR: '1',
+  KONVERGE_TYPE_CHECK: '0',
   // The day that the shadow tools record, in case the test runs at midnight.
   SOURCE_DATE_EPOCH: '1700000000',
 };
 
-/** The checkout runs a program once, unless it continues from the `previous` run of each release. */
-function planJobs(title: string, program: Program, selected: readonly Release[], folder: string, base: string) {
+function planJobs(title: string, folder: string, base: string) {
   const setup: Job = { title, step: 'setup', layer: join(folder, 'setup'), below: [base] };
+  // Layers do not cover the API server, so each program has its own namespace there.
+  const env = { NAMESPACE: randomUUID() };
   const after = (last: Job, step: Job['step'], name: string): Job => ({
     title,
     step,
     layer: join(folder, name),
     below: [last.layer, ...last.below],
-    lockFile: step === 'previous' ? join(folder, `${name}.lock`) : last.lockFile,
-    // Layers do not cover the API server, so each sequence of runs has its own namespace there.
-    env: last.env ?? { NAMESPACE: randomUUID() },
+    lockFile: join(folder, 'previous.lock'),
+    env,
   });
-  const fromSetup = after(setup, 'run', 'checkout');
-  const pairs = selected.map((release) => {
-    const previous = program.previous && after(setup, 'previous', `${release}-previous`);
-    const now = previous === undefined ? fromSetup : after(previous, 'run', `${release}-checkout`);
-    return { release, previous, old: after(previous ?? setup, 'run', release), now };
-  });
-  return { title, setup, pairs };
+  const previous = after(setup, 'previous', 'previous');
+  return { setup, previous, old: after(previous, 'run', 'release'), now: after(previous, 'run', 'checkout') };
 }
 
 /** Creates the project, and returns a function that runs jobs in it with the konverge of a folder. */

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { baseHost } from './base-host.ts';
 import { describeIn, describePaths, type Layers, withLayers } from './layers.ts';
 import { type Program, previousRunMarker, type Run } from './program.ts';
-import { programs } from './programs/index.ts';
+import { programs } from './programs.ts';
 
 export interface Job extends Layers {
   /** The title of the program. Without one, the job prepares the host that all programs start from. */
@@ -45,29 +45,19 @@ function prepare({ files = {}, setup }: Pick<Program, 'files' | 'setup'>): void 
   if (setup !== undefined) shell(setup);
 }
 
-/** All drivers share the project, so its settings are mounted in this one's namespace. */
-async function runPlaybook({ strict, ...run }: Run): Promise<number> {
-  if (strict === undefined) return runRole(run);
-  const manifest = `${import.meta.dirname}/package.json`;
-  const konverge = { strict, accept: ['types-not-checked'] };
-  writeFileSync('/run/package.json', JSON.stringify({ type: 'module', konverge }));
-  shell(`mount --no-mtab --bind /run/package.json ${manifest}`);
-  return runRole(run).finally(() => shell(`umount --no-mtab ${manifest}`));
-}
-
-async function runRole({ role, flags = [] }: Run): Promise<number> {
+async function runPlaybook({ role, flags = [] }: Run): Promise<number> {
   const step = defineRole({ name: 'program', dir: '/srv/role', vars: z.strictObject({}), run: role });
   process.argv.splice(2, Number.POSITIVE_INFINITY, ...flags);
   process.exitCode = undefined;
   await main(
     import.meta,
-    playbook('corpus', ({ all }) => [play('Run the program', all, [step({})])]),
+    playbook('update', ({ all }) => [play('Run the program', all, [step({})])]),
   );
   return Number(process.exitCode);
 }
 
 async function runPrevious({ role, previous }: Program): Promise<number> {
-  const firstCode = previous?.after === undefined ? 0 : await runPlaybook({ role: previous.after });
+  const firstCode = previous.after === undefined ? 0 : await runPlaybook({ role: previous.after });
   if (firstCode !== 0) return firstCode;
   writeFileSync(previousRunMarker, '');
   return runPlaybook({ role, ...previous }).finally(() => rmSync(previousRunMarker));

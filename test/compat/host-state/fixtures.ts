@@ -7,7 +7,7 @@ import { onTestFinished } from 'vitest';
 import { startApiServer } from '../../support/api-server.ts';
 import { fakeSystemd } from '../../support/fake-systemctl.ts';
 import { serve } from '../../support/file-server.ts';
-import { debRepository, rpmRepository } from '../../support/package-fixtures.ts';
+import { debRepository } from '../../support/package-fixtures.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 import type { Sandbox } from '../../support/sandbox.ts';
 import { createSigner, stopGpgAgent } from '../../support/signing.ts';
@@ -20,9 +20,7 @@ chmod 4777 tool-1.0/bin/tool
 ln -s bin/tool tool-1.0/run
 tar -czf tool.tar.gz --owner 1234 --group 1234 tool-1.0
 zip -qry tool.zip tool-1.0
-for arch in amd64 arm64; do install -D tool-1.0/bin/tool linux-$arch/helm; done
-tar -czf helm.tar.gz linux-*
-rm -r tool-1.0 linux-*
+rm -r tool-1.0
 `;
 
 const createChart = `
@@ -41,7 +39,6 @@ END
 const packages = [
   { name: 'sample', version: '1.0-1' },
   { name: 'sample', version: '2.0-1' },
-  { name: 'sample-plugin', version: '1.0-1', depends: ['sample'] },
 ];
 
 /** Creates the folder that programs see as /srv/fixtures. Returns it and the URL of its archives. */
@@ -49,19 +46,12 @@ export async function createFixtures(): Promise<{ readonly folder: string; reado
   const folder = await tempDir();
   execFileSync('sh', ['-ec', createArchives + createChart], { cwd: folder });
   const keyring = await tempDir();
-  const [signer, deb] = await Promise.all([
-    createSigner(keyring, 'corpus'),
-    debRepository(folder, packages),
-    rpmRepository(folder, packages),
-  ]);
+  const [signer, deb] = await Promise.all([createSigner(keyring, 'sample'), debRepository(folder, packages)]);
   await signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   await stopGpgAgent(keyring);
   writeFileSync(join(folder, 'key.asc'), signer.armored);
-  const served = ['tool.tar.gz', 'tool.zip', 'helm.tar.gz'].map((name) => [
-    `/${name}`,
-    { body: readFileSync(join(folder, name)) },
-  ]);
-  const { url } = await serve({ ...Object.fromEntries(served), '/health': { body: Buffer.from('ok\n') } });
+  const served = ['tool.tar.gz', 'tool.zip'].map((name) => [`/${name}`, { body: readFileSync(join(folder, name)) }]);
+  const { url } = await serve(Object.fromEntries(served));
   return { folder, url };
 }
 
@@ -76,20 +66,10 @@ export async function addApiServer(folder: string): Promise<string> {
   return programs;
 }
 
-/** Installs stubs for the programs that need a booted host or change the kernel. They log to `$MEMORY/log`. */
+/** Installs stubs for the programs that need a booted host. They log to `$MEMORY/log`. */
 export async function installStubs(box: Sandbox): Promise<void> {
   await fakeSystemd(box);
   // Skips only short pauses, such as those after the start of a unit. A time limit must not end at once.
   await box.stub('sleep', 'case $1 in 0.*) ;; *) exec /bin/sleep "$@" ;; esac');
   await box.stub('cron', ':');
-  await box.stub('swapoff', 'echo "swapoff $*" >>"$MEMORY/log"');
-  await box.stub('modprobe', 'echo "modprobe $*" >>"$MEMORY/log"; exit 1');
-  await box.stub(
-    'ctr',
-    `for last; do :; done
-case " $* " in
-  *' pull '*) echo "ctr $*" >>"$MEMORY/log"; echo "$last" >>"$MEMORY/images" ;;
-  *) cat "$MEMORY/images" ;;
-esac`,
-  );
 }

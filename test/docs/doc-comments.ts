@@ -1,6 +1,6 @@
-import { join } from 'node:path';
-import { API, type Checker, SignatureKind, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/sync';
+import { type Checker, SignatureKind, SymbolFlags, type Symbol as TypeSymbol } from 'typescript/sync';
 import { root } from '../architecture/imports.ts';
+import { resolveAlias, withCompiler } from '../support/compiler.ts';
 
 /** The source of each entry point that examples may import from. */
 const entryPoints = {
@@ -26,27 +26,15 @@ export interface ExportedValue {
 
 /** Asks the compiler for the exported values, with what an editor shows for them. */
 export function listExportedValues(): readonly ExportedValue[] {
-  const api = new API({ cwd: root });
-  try {
-    const config = join(root, 'tsconfig.json');
-    const project = api.createSnapshot({ openProjects: [config] }).getConfiguredProject(config);
-    if (project === undefined) throw new Error(`TypeScript cannot open ${config}`);
-    const { program, checker } = project;
-    return Object.entries(entryPoints).flatMap(([entryPoint, file]) => {
-      const source = program.getSourceFile(join(root, file));
-      const module = source && checker.getSymbolAtLocation(source);
-      if (module === undefined) throw new Error(`${file} is not a module of ${config}`);
-      return checker
-        .getExportsOfModule(module)
-        .flatMap((exported) => describeValue(checker, entryPoint, exported) ?? []);
-    });
-  } finally {
-    api.close();
-  }
+  return withCompiler(root, (checker, exportsOf) =>
+    Object.entries(entryPoints).flatMap(([entryPoint, file]) =>
+      exportsOf(file).flatMap((exported) => describeValue(checker, entryPoint, exported) ?? []),
+    ),
+  );
 }
 
 function describeValue(checker: Checker, entryPoint: string, exported: TypeSymbol): ExportedValue | undefined {
-  const symbol = exported.flags & SymbolFlags.Alias ? checker.getAliasedSymbol(exported) : exported;
+  const symbol = resolveAlias(checker, exported);
   if (!(symbol.flags & SymbolFlags.Value)) return undefined;
   return {
     name: exported.name,

@@ -1,4 +1,4 @@
-// Changes files in the working directory and then fails, with resources that every release has.
+// Changes files in the working directory and then fails.
 import { writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as k from 'konverge';

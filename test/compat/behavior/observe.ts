@@ -37,8 +37,7 @@ export function observeEvents(folder: string, konverge?: string): readonly strin
   installIn(folder, konverge);
   // A private /run, so that the lock of the local host is not shared with other tests.
   const isolated = ['-m', 'sh', '-c', 'mount -t tmpfs none /run && exec "$@"', 'sh'];
-  // vitest turns the type check off, whose note is one of the events.
-  const program = ['env', '-u', 'KONVERGE_TYPE_CHECK', process.execPath, '--import', 'tsx', 'events.mjs', '--json'];
+  const program = ['env', 'KONVERGE_TYPE_CHECK=0', process.execPath, '--import', 'tsx', 'events.mjs', '--json'];
   const { stdout, stderr } = spawnSync('unshare', [...isolated, ...program], { cwd: folder, encoding: 'utf8' });
   if (!stdout.includes('exit 7')) throw new Error(`events.mjs did not reach its last command: ${stdout}${stderr}`);
   const fields = toLines(stdout.replaceAll(folder, '')).flatMap((line) => {

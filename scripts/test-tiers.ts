@@ -6,15 +6,13 @@ export type Tier = (typeof tiers)[number];
 export const tierOf = (file: string): Tier => tiers.find((tier) => file.endsWith(`.${tier}.test.ts`)) ?? 'unit';
 
 /** The folders in test/ that `npm run check` leaves out: they have suites of their own. */
-export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'lab'].map(
-  (folder) => `test/${folder}/`,
-);
+export const separateFolders: readonly string[] = ['bench', 'e2e', 'faults', 'lab'].map((folder) => `test/${folder}/`);
 
 /**
  * The long files that `npm test` runs while the lab's tests wait. Such a file runs konverge only in child processes, so it
  * adds nothing to the coverage. It must tolerate a slow CPU.
  *
- * They run in this order. The last two start several processes at once, so they can use all cores once the lab has ended.
+ * They run in this order. The last one starts several processes at once, so it can use all cores once the lab has ended.
  */
 export const backgroundFiles: readonly string[] = [
   'test/entries/clone.sandbox.test.ts',
@@ -24,8 +22,8 @@ export const backgroundFiles: readonly string[] = [
   'test/docs/inventory.sandbox.test.ts',
   'test/docs/playbooks.sandbox.test.ts',
   'test/docs/register.sandbox.test.ts',
-  'test/package/package.servers.test.ts',
   'test/compat/host-state/host-state.servers.test.ts',
+  'test/package/package.servers.test.ts',
 ];
 
 /** Whether `npm run check` runs this file, given relative to the repository. */

@@ -37,6 +37,6 @@ describe.runIf(hasLastRelease())(`[needs the git history] after a run of ${lastR
     expect(needsResult && Object.keys(old.changes).length === 0, 'the program has no result').toBe(false);
 
     const outputs = `${lastRelease} printed:\n${old.output}\nthe checkout printed:\n${now.output}\n`;
-    expect(comparable(now), outputs).toEqual(comparable(old));
+    expect.soft(comparable(now), outputs).toEqual(comparable(old));
   });
 });

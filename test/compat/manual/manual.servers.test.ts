@@ -31,19 +31,18 @@ async function installPackage(): Promise<void> {
 // The types are checked in a few compiler runs instead.
 const environment = () => ({ ...ansibleEnvironment(), ...standInVariables, KONVERGE_TYPE_CHECK: '0' });
 
-async function validate({ folder, setup, playbooks }: Project): Promise<void> {
+/** Creates the project's secrets, and validates each playbook as a program. Returns the output of those that fail. */
+async function listFailures({ folder, setup, playbooks }: Project): Promise<readonly string[]> {
   const env = { ...environment(), HOME: folder };
-  const program = `node ${top}/node_modules/konverge/dist/program.js`;
-  const commands = [
-    ...setup.map((line) => line.replace('npx konverge', `echo example-token | ${program}`)),
-    ...playbooks.map((playbook) => `node --import tsx ${playbook} --validate`),
-  ];
+  const program = `node ${top}/node_modules/konverge/dist/program.js <<<example-token`;
+  for (const line of setup) await succeed(folder, line.replace('npx konverge', program), env);
 
-  for (const command of commands) {
-    const { code, stdout, stderr } = await shell(folder, command, env);
-    expect.soft(code, `${command}\n${stdout}${stderr}`).toBe(0);
-    if (command.endsWith('--validate')) expect.soft(stdout).toContain('No host was contacted');
+  const failures: string[] = [];
+  for (const playbook of playbooks) {
+    const { code, stdout, stderr } = await shell(folder, `node --import tsx ${playbook} --validate`, env);
+    if (code !== 0 || !stdout.includes('No host was contacted')) failures.push(`${playbook}: ${stdout}${stderr}`);
   }
+  return failures;
 }
 
 describe.runIf(hasLastRelease())(`[needs the git history] the manual of ${lastRelease}`, async () => {
@@ -82,7 +81,7 @@ describe.runIf(hasLastRelease())(`[needs the git history] the manual of ${lastRe
   const withPlaybooks = projects.filter(({ playbooks }) => playbooks.length > 0);
   test.for(withPlaybooks.map((project) => [project.source, project] as const))(
     'the playbooks of %s validate',
-    ([, project]) => validate(project),
+    async ([, project]) => expect(await listFailures(project)).toEqual([]),
   );
 
   test('the other TypeScript blocks and the vars validate', async () => {

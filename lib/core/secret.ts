@@ -4,7 +4,7 @@ import { buildSecretMatchers, type SecretMatcher } from './secret-encodings.ts';
 import { visibleText } from './terminal.ts';
 import { hasUrlCredentials, isToken, maskUrlCredentials, parseUrlCredentials } from './url-credentials.ts';
 
-/** Masking shorter values would hide unrelated text throughout the output. */
+/** Masking shorter values would hide unrelated text throughout the output. `createShortSecretMask` covers them. */
 const minRedactedLength = 6;
 
 const values = new WeakMap<object, unknown>();
@@ -12,6 +12,8 @@ const refusals = new WeakMap<object, () => never>();
 // Sorted longest first, so that a secret that contains another one is masked completely.
 let matchers: readonly SecretMatcher[] = [];
 const registered = new Set<string>();
+/** Finds each shorter secret as a whole word. */
+const shortPatterns = new Map<string, RegExp>();
 
 declare const secretBrand: unique symbol;
 
@@ -103,6 +105,30 @@ export function redact(text: string): string {
   return cleanVisible === visible ? clean : cleanVisible;
 }
 
+/** A larger input is a program or an archive. */
+const maxSearchedBytes = 1024 * 1024;
+
+/**
+ * Returns a function that masks the secrets which are too short for `redact`, in the output of a script. It masks only
+ * whole words, and only the secrets in the script's `inputs`, so that `1` or `yes` stays readable elsewhere.
+ */
+export function createShortSecretMask(inputs: readonly unknown[]): (output: string) => string {
+  const texts = (shortPatterns.size === 0 ? [] : inputs).flatMap((input) => {
+    if (isSecret(input)) return String(reveal(input));
+    return Buffer.isBuffer(input) && input.length <= maxSearchedBytes ? input.toString() : [];
+  });
+  const received = [...shortPatterns]
+    .toSorted(([a], [b]) => b.length - a.length)
+    .flatMap(([, pattern]) => (texts.some((text) => text.search(pattern) !== -1) ? pattern : []));
+
+  // The long secrets go first, because one may contain a short one.
+  return (output) =>
+    received.length === 0 ? output : received.reduce((text, pattern) => text.replaceAll(pattern, mask), redact(output));
+}
+
+const toWordPattern = (text: string): RegExp =>
+  new RegExp(`(?<![\\p{L}\\p{N}])${RegExp.escape(text)}(?![\\p{L}\\p{N}])`, 'gu');
+
 function maskSecrets(text: string): string {
   let clean = toPlainMasks(maskJsonExcerpts(text));
   for (const { anchors, pattern } of matchers) {
@@ -122,10 +148,14 @@ function maskJsonExcerpts(text: string): string {
 export function clearKnownSecrets(): void {
   matchers = [];
   registered.clear();
+  shortPatterns.clear();
   clearConversions();
 }
 
 function register(value: string): void {
+  const whole = value.trim();
+  if (whole !== '' && whole.length < minRedactedLength) shortPatterns.set(whole, toWordPattern(whole));
+
   const candidates = [value, ...value.split('\n')].flatMap((line) => [line.trim(), (visibleText(line) ?? line).trim()]);
   const added = [...new Set(candidates)].filter((line) => line.length >= minRedactedLength && !registered.has(line));
   for (const line of added) registered.add(line);

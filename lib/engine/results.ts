@@ -1,6 +1,6 @@
 import type { Session } from '../connection/session.ts';
 import { asKonvergeError, commandFailed, type KonvergeError, probeFailed } from '../core/errors.ts';
-import { redact } from '../core/secret.ts';
+import { createShortSecretMask, redact } from '../core/secret.ts';
 import type { AnyResource, Change, CommandResult, Probe } from '../resources/contract.ts';
 import { parseOrThrow } from '../resources/parse.ts';
 import { suggestFileSystemFix } from '../resources/suggest-fix.ts';
@@ -47,7 +47,8 @@ export function parseProbeResult<State>(probe: Probe<State>, result: CommandResu
       fix: 'run the command on the host and check its output: an alias, a wrapper or a broken binary may be altering it',
     });
   if (code === 0) return parseOrThrow(() => probe.parse(stdout), parseError);
-  const output = stderr.toString('utf8').trim() || stdout.toString('utf8').trim();
+  const hide = createShortSecretMask(Object.values(probe.script.secretEnv ?? {}));
+  const output = hide(stderr.toString('utf8').trim() || stdout.toString('utf8').trim());
   throw probeFailed(`cannot read the current state (exit ${code})`, {
     ran,
     said: output,
@@ -63,9 +64,15 @@ export const combinedOutput = ({ stderr, stdout }: CommandResult): string =>
     .join('\n');
 
 /** @throws CommandFailed with the script and its output, unless the exit code is one of `okCodes` */
-export function assertExitCode(result: CommandResult, okCodes: readonly number[], command: string, ran: string): void {
+export function assertExitCode(
+  result: CommandResult,
+  okCodes: readonly number[],
+  command: string,
+  ran: string,
+  hide = (output: string): string => output,
+): void {
   if (okCodes.includes(result.code)) return;
-  const output = combinedOutput(result);
+  const output = hide(combinedOutput(result));
   throw commandFailed(`${command} failed (exit ${result.code}, ${(result.ms / 1000).toFixed(1)} s)`, {
     command,
     ran,

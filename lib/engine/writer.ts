@@ -2,7 +2,7 @@ import type { RunOptions, Session, SessionResult } from '../connection/session.t
 import type { ByteStream } from '../core/byte-stream.ts';
 import { connectionLost, KonvergeError } from '../core/errors.ts';
 import { findConvertedObject, reportConvertedObject } from '../core/object-text.ts';
-import { isSecret, reveal, type Secret } from '../core/secret.ts';
+import { createShortSecretMask, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { captureStack, startsInOwnCode } from '../core/stack.ts';
 import type { AnyResource, CommandResult, ScriptOptions, WriteOptions, Writer } from '../resources/contract.ts';
@@ -72,12 +72,15 @@ export function createWriter(
       checkInput(command, options.stdin, run);
       hasWritten = true;
       const { reprobe = true, runsOnce = false } = options;
+      const hide = createShortSecretMask([options.stdin, ...Object.values(script.secretEnv ?? {})]);
       const running = session.run(reprobe ? [script, ...probes] : [script], {
-        ...toRunOptions(options, (line) => onOutput(command, line)),
+        ...toRunOptions(options, (line) => onOutput(command, hide(line))),
         ...(prelude === undefined ? {} : { prelude }),
       });
       const [result, ...rest] = await running.catch((error: unknown) => {
-        if (!(error instanceof KonvergeError) || error.code !== 'ConnectionLost') throw error;
+        if (!(error instanceof KonvergeError)) throw error;
+        const { said } = error.details;
+        if (error.code !== 'ConnectionLost') throw said === undefined ? error : error.with({ said: hide(said) });
         lost = { what: command, runsOnce, isUnresolved: error.details.touched !== undefined };
         throw connectionLost(`${error.message}; ${command} may have run`, { fix: lostCommandFix, ...error.details });
       });
@@ -95,10 +98,10 @@ export function createWriter(
 
       lost = undefined;
       if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
-      output = options.secret === true ? '' : combinedOutput(result);
+      output = options.secret === true ? '' : hide(combinedOutput(result));
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
-      assertExitCode(reportable, options.okCodes ?? [0], command, showScript(script));
-      return guardTruncatedStdout(result, command, script);
+      assertExitCode(reportable, options.okCodes ?? [0], command, showScript(script), hide);
+      return guardTruncatedStdout(withMaskedStderr(result, hide), command, script);
     },
     async upload(localPath, remotePath) {
       hasWritten = true;
@@ -117,6 +120,13 @@ const toRunOptions = (options: ScriptOptions, onLine: (line: string) => void): R
   ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
   ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
 });
+
+/** Resources quote stderr in their own errors. stdout is data, and stays as it is. */
+function withMaskedStderr(result: CommandResult, hide: (output: string) => string): CommandResult {
+  const text = result.stderr.toString();
+  const hidden = hide(text);
+  return hidden === text ? result : { ...result, stderr: Buffer.from(hidden) };
+}
 
 /** A script can print its input, which includes its secret variables. Only a string is known to have no secret. */
 const mayPrintSecret = ({ secret, stdin = '' }: ScriptOptions): boolean => secret === true || typeof stdin !== 'string';

@@ -23,6 +23,7 @@ import { kindWithTraits } from './traits.ts';
 import {
   assertUnless,
   type ConditionState,
+  maskingCheckOutput,
   reportUnknownProgram,
   unlessProbe,
   unlessStillFails,
@@ -146,7 +147,7 @@ function createRunner(
 /** @throws BadInput */
 function checkProbe(title: string, exec: Execution, options: RunOptions): Probe<ConditionState> {
   assertUnless(title, options);
-  return exec.withSecrets(unlessProbe(exec.check(options.unless), exec.key(options.unless)));
+  return maskingCheckOutput(exec.withSecrets(unlessProbe(exec.check(options.unless), exec.key(options.unless))));
 }
 
 export interface OutputOptions<Out> extends RunOptions {

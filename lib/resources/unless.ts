@@ -3,7 +3,7 @@
 import { badInput, type Diagnostic } from '../core/errors.ts';
 import { fault, reportFault } from '../core/faults.ts';
 import { getAtPath } from '../core/objects.ts';
-import { redact } from '../core/secret.ts';
+import { createShortSecretMask, redact } from '../core/secret.ts';
 import { formerUnlessProbe } from '../migrations/handler-keys.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
@@ -43,6 +43,16 @@ export const unlessProbe = (script: Script, key: Script = script): Probe<Conditi
       ...(/^12[67]$/.test(code) && { cannotRun: Number(code) }),
       ...(checkOutput !== '' && { checkOutput }),
     };
+  },
+});
+
+/** Masks the short secrets of the probe's variables in the output of its check. */
+export const maskingCheckOutput = (probe: Probe<ConditionState>): Probe<ConditionState> => ({
+  ...probe,
+  parse(out) {
+    const state = probe.parse(out);
+    const hide = createShortSecretMask(Object.values(probe.script.secretEnv ?? {}));
+    return state.checkOutput === undefined ? state : { ...state, checkOutput: hide(state.checkOutput) };
   },
 });
 

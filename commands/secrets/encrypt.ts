@@ -1,7 +1,9 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { badInput } from '../../lib/core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
+import { createDecryptor } from '../../lib/secrets/decryptor.ts';
+import { displayPath } from '../../lib/secrets/recipients-location.ts';
 import { indentLines, parseVarsText } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { type Arguments, decodeVarsFile, parseKey, parseSubcommand, type SecretsContext } from './arguments.ts';
@@ -56,9 +58,23 @@ async function encryptFile(file: string, recipients: readonly string[], context:
   const text = decodeVarsFile(bytes, file);
   parseVarsText(text, file);
   await writeFileAtomically(target, await encrypt(composedSecret(text), recipients), file);
-  context.log(`Wrote ${target}. Delete the unencrypted ${file}: a group can have only one vars file.`);
+  context.log(`Wrote ${target}. ${await removePlainFile(file, target, context)}`);
   context.log('If it was ever committed or copied, rotate its secrets, because they remain in the history.');
   return '';
+}
+
+/** Deletes `file` only if the user can get its current text back from `encrypted`. Returns what has happened. */
+async function removePlainFile(file: string, encrypted: string, { env }: SecretsContext): Promise<string> {
+  const { text } = await createDecryptor(env)(readFileSync(encrypted), 'file');
+  const advice = `Delete the unencrypted ${file} before you commit`;
+  if (text === undefined) return `You cannot decrypt it, so let one of its readers check it. ${advice}.`;
+  if (reveal(text) !== decodeVarsFile(readVarsBytes(file), file))
+    return `It differs from ${file}. Delete it, and encrypt that again.`;
+
+  // Others may read the target of a link.
+  const linked = lstatSync(file).isSymbolicLink() ? displayPath(realpathSync(file)) : undefined;
+  rmSync(file);
+  return linked === undefined ? `Deleted ${file}.` : `Deleted the link ${file}, but ${linked} is still unencrypted.`;
 }
 
 /** Prompts for the value twice, or reads standard input. A single line loses its trailing newline. */

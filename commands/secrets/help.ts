@@ -13,7 +13,7 @@ export const formatOverview = (program: string): string =>
   encrypt                  prompt for a value and print it as encrypted YAML
   encrypt --in FILE --key PATH
                            prompt for a value and write it to a vars file
-  encrypt FILE             encrypt a whole vars file to FILE.age
+  encrypt FILE             replace a whole vars file with FILE.age
   generate --in FILE --key PATH
                            write a random value to a vars file, unless it has one
   ca --in FILE --key PATH  write a new CA for certificates to a vars file

@@ -1,7 +1,7 @@
 // Refuses or warns if the user probably means another list than the one that applies.
 
 import { existsSync, lstatSync, statSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { badInput } from '../../lib/core/errors.ts';
 import { memoizeWeakly } from '../../lib/core/memoize.ts';
 import { hasReaderBeyond, haveSameKeys, listKeys } from '../../lib/secrets/recipients.ts';
@@ -30,12 +30,15 @@ export function refuseDoubtfulList(file: string, list: string, context: SecretsC
   const [real, root] = [resolveLinks(file), resolveLinks(context.root)];
   const expected = expectedListOf(real, root);
   if (differ(expected, list)) {
-    throw badInput(
-      `${displayPath(expected)} is misspelled, so ${displayPath(real)} would be encrypted for the keys in ${displayPath(list)}`,
-      {
+    const result = `${displayPath(real)} would be encrypted for the keys in ${displayPath(list)}`;
+    if (basename(expected) !== recipientsFile) {
+      throw badInput(`${displayPath(expected)} is misspelled, so ${result}`, {
         fix: `rename it to ${recipientsFile}, or move it if it is no list of readers`,
-      },
-    );
+      });
+    }
+    throw badInput(`${displayPath(expected)} applies only to its own folder, so ${result}`, {
+      fix: `move it to ${displayPath(dirname(dirname(expected)))}, or give both vars folders a list`,
+    });
   }
 
   if (isWithin(real, root)) return;

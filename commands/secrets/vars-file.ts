@@ -17,7 +17,8 @@ export interface VarsFile {
   readonly text: string;
 }
 
-export const readVarsBytes = (file: string): Buffer => readFileArgument(file, 'pass the path of a file in group_vars');
+export const readVarsBytes = (file: string): Buffer =>
+  readFileArgument(file, 'pass the path of a vars file; create a new one empty first');
 
 /** @throws BadInput if the file is missing, or encrypted as a whole */
 export function readVarsFile(file: string, { program }: SecretsContext): VarsFile {

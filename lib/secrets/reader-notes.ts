@@ -3,7 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { formatCount } from '../core/count.ts';
-import type { Diagnostic } from '../core/errors.ts';
+import { type Fault, fault } from '../core/faults.ts';
 import { groupBy } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import type { Secret } from '../core/secret.ts';
@@ -32,10 +32,19 @@ interface Difference {
   readonly message: string;
   /** What removes the difference. */
   readonly step: string;
+  /** Set if a key can decrypt the data although its list lacks that key. */
+  readonly isLeak?: boolean;
 }
 
-/** Returns a note for each list and each way in which the readers of its files differ from it. */
-export async function findReaderNotes(root: string): Promise<readonly (Diagnostic & { readonly at: string })[]> {
+export interface ReaderFindings {
+  /** Data that more keys can decrypt than its list has. */
+  readonly faults: readonly Fault[];
+  /** Data that a listed key cannot decrypt yet. */
+  readonly notes: readonly Fault[];
+}
+
+/** Returns a finding for each list and each way in which the readers of its files differ from it. */
+export async function compareReaders(root: string): Promise<ReaderFindings> {
   const differences: Difference[] = [];
   for (const ciphertext of getCiphertexts().values()) {
     // A run needs no list, so one that cannot be read is no error.
@@ -43,12 +52,20 @@ export async function findReaderNotes(root: string): Promise<readonly (Diagnosti
     if (difference !== undefined) differences.push(difference);
   }
 
-  return [...groupBy(differences, ({ message }) => message)].map(([message, group]) => ({
-    at: [...new Set(group.map(({ file }) => displayPath(file)))].join(', '),
-    message,
-    fix: `check the list, then ${[...new Set(group.map(({ step }) => step))].join(' and ')}; rotate the secrets that a wrong key could read`,
-  }));
+  return {
+    faults: summarize(differences.filter(({ isLeak }) => isLeak === true)),
+    notes: summarize(differences.filter(({ isLeak }) => isLeak !== true)),
+  };
 }
+
+const summarize = (differences: readonly Difference[]): readonly Fault[] =>
+  [...groupBy(differences, ({ message }) => message)].map(([message, group]) =>
+    fault('secret-readers', {
+      at: [...new Set(group.map(({ file }) => displayPath(file)))].join(', '),
+      message,
+      fix: `check the list, then ${[...new Set(group.map(({ step }) => step))].join(' and ')}; rotate the secrets that a wrong key could read`,
+    }),
+  );
 
 async function compareWithList({ file, bytes, identities }: Ciphertext, root: string): Promise<Difference | undefined> {
   // An argument of `-e` has no list, and neither has a pipe.
@@ -68,9 +85,11 @@ async function compareWithList({ file, bytes, identities }: Ciphertext, root: st
   const keys = listKeys(list);
   if (keys.length === 0) return undefined;
 
-  const message = describeDifference(await inspectReaders(bytes, identities), keys, displayPath(list));
+  const readers = await inspectReaders(bytes, identities);
+  const message = describeDifference(readers, keys, displayPath(list));
+  const isLeak = readers.count > keys.length || readers.own.some((key) => !keys.includes(key));
   const step = `run \`npx konverge secrets rekey ${quote(displayPath(rekeyPathOf(real, list)))}\``;
-  return message === undefined ? undefined : { file: real, message, step };
+  return message === undefined ? undefined : { file: real, message, step, isLeak };
 }
 
 /** A key that was replaced by another shows only if the user has one of them. */
@@ -79,7 +98,8 @@ function describeDifference(readers: KnownReaders, keys: readonly string[], list
   if (unlisted !== undefined) return `encrypted for your key ${unlisted}, which is not in ${list}`;
 
   const missing = readers.excluded.find((key) => keys.includes(key));
-  if (missing !== undefined) return `not encrypted for your key ${missing}, which is in ${list}`;
+  if (missing !== undefined && readers.count <= keys.length)
+    return `not encrypted for your key ${missing}, which is in ${list}`;
 
   if (readers.count === keys.length) return undefined;
   return `encrypted for ${formatCount(readers.count, 'key')}, but ${list} has ${keys.length}`;

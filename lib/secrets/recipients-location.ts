@@ -46,12 +46,22 @@ function findNearest(folder: string, root: string, findIn: (folder: string) => s
 export const recipientsFileOf = (file: string, root: string): string =>
   findNearest(dirname(resolveLinks(file)), resolveLinks(root), findListIn);
 
-/** Returns the list that a user expects from the path of a file: it follows no link, and its name may be misspelled. */
+/** Returns the list that a user expects from the path of a file: it follows no link, and may be misspelled or misplaced. */
 export function expectedListOf(file: string, root: string): string {
   const project = resolveLinks(root);
   const findIn = (folder: string): string | undefined =>
-    findListIn(folder) ?? (isWithin(project, folder) ? undefined : findMisspelledListIn(folder));
+    findListIn(folder) ??
+    (isWithin(project, folder) ? undefined : (findMisspelledListIn(folder) ?? findListBeside(folder)));
   return findNearest(dirname(resolve(file)), project, findIn);
+}
+
+const varsFolders = ['group_vars', 'host_vars'];
+
+/** If an inventory has no list, that of one of its vars folders is probably meant for the other too. */
+function findListBeside(folder: string): string | undefined {
+  const inventory = dirname(folder);
+  if (!varsFolders.includes(basename(folder)) || findListIn(inventory) !== undefined) return undefined;
+  return varsFolders.map((name) => findListIn(join(inventory, name))).find((list) => list !== undefined);
 }
 
 function findMisspelledListIn(folder: string): string | undefined {
@@ -75,5 +85,5 @@ function resemblesListName(name: string): boolean {
 export function rekeyPathOf(file: string, list: string): string {
   const real = resolveLinks(file);
   const folders = listFoldersUpwards(dirname(real), dirname(list));
-  return folders.find((folder) => /^(?:group|host)_vars$/.test(basename(folder))) ?? real;
+  return folders.find((folder) => varsFolders.includes(basename(folder))) ?? real;
 }

@@ -6,6 +6,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -91,11 +92,31 @@ describe('encrypt', () => {
     expect(readdirSync(at('group_vars'))).toEqual(['all.yaml']);
   });
 
+  test.each([
+    ["another's key", {}],
+    ['a user without an identity', { KONVERGE_AGE_IDENTITY: '' }],
+  ])('keeps the plain file for %s', async (_, env) => {
+    const { at, run, read, messages } = createProject({ files: { 'group_vars/all.yaml': 'a: 1\n' }, env });
+    await run('encrypt', at('group_vars/all.yaml'), '-r', other.recipient);
+    expect(read('group_vars/all.yaml')).toBe('a: 1\n');
+    expect(messages.join('\n')).toContain('Delete the unencrypted');
+  });
+
+  test('deletes a link, but not its target', async () => {
+    const { at, run, read, messages } = createProject({ files: { 'team.yaml': 'a: 1\n' } });
+    symlinkSync('../team.yaml', at('group_vars/all.yaml'));
+    await run('encrypt', at('group_vars/all.yaml'));
+    expect([readdirSync(at('group_vars')), read('team.yaml')]).toEqual([['all.yaml.age'], 'a: 1\n']);
+    expect(messages.join('\n')).toContain('team.yaml is still unencrypted');
+  });
+
   test('encrypts a whole file, but not twice', async () => {
     const { at, run, read, messages } = createProject({ files: { 'group_vars/all.yaml': 'a: open-sesame\n' } });
     await run('encrypt', at('group_vars/all.yaml'));
     expect(await decryptText(read('group_vars/all.yaml.age'))).toBe('a: open-sesame\n');
-    expect(messages.join('\n')).toMatch(/Delete the unencrypted \S+all\.yaml:/);
+    expect(messages.join('\n')).toMatch(/Deleted \S+all\.yaml\./);
+    expect(readdirSync(at('group_vars'))).toEqual(['all.yaml.age']);
+    writeFileSync(at('group_vars/all.yaml'), 'a: 1\n');
     expect(await captureBadInput(run('encrypt', at('group_vars/all.yaml')))).toContain('all.yaml.age already exists');
     expect(await captureBadInput(run('encrypt', at('group_vars/all.yaml.age')))).toContain('is already encrypted');
   });

@@ -1,6 +1,6 @@
 // Runs generated sequences of commands in generated projects, and tries every key on every value after each step.
 
-import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { linkSync, mkdtempSync, readFileSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import * as fc from 'fast-check';
@@ -132,7 +132,12 @@ function createHistory(base: string, layout) {
       // A new file beside one in the second checkout would not belong to the project.
       const own = names.filter((name) => name.startsWith('project/'));
       const name = own[i % own.length];
+      // The command deletes the plain file, which the later steps still use.
+      const [plain, copy] = [join(base, name), join(base, 'plain-copy')];
+      linkSync(plain, copy);
       const output = await run('encrypt', shown(name));
+      renameSync(copy, plain);
+      rmSync(copy, { force: true });
       if (output === undefined) return;
       encryptedFiles.push(realName(`${name}.age`));
       await expectWritten(realName(`${name}.age`), output);

@@ -28,6 +28,18 @@ describe('readers', () => {
     expect(await listReaders()).toEqual([['mine'], ['other'], ['other']]);
   });
 
+  test("host_vars are not encrypted for the top list if the inventory's group_vars have their own", async () => {
+    const file = 'production/host_vars/web1.yaml';
+    const files = { 'production/group_vars/.age-recipients': other.recipient, [file]: '' };
+    const { at, run, read } = createProject({ files, input: 'open-sesame' });
+    const encryptValue = () => run('encrypt', '--in', at(file), '--key', 'a');
+    expect(await captureBadInput(encryptValue())).toMatch(/applies only to its own folder.* move it to \S*production,/);
+
+    writeFileSync(at('production/.age-recipients'), mine.recipient);
+    await encryptValue();
+    expect(await readersOf(read(file))).toEqual(['mine']);
+  });
+
   test('an empty or broken list does not yield to the one above', async () => {
     const { at, run } = createProject({ files: { [production]: '', 'production/.age-recipients': '' }, input: 'x' });
     const refusal = () => captureBadInput(run('encrypt', '--in', at(production), '--key', 'a'));

@@ -147,7 +147,8 @@ describe('readers that differ from the list', () => {
       `${developer.recipient}, which is not in`,
     ],
     ['a listed key of the user', [production], bothListed, bothKeys, `${developer.recipient}, which is in`],
-  ])('--validate notes %s', async (_, readers, list, key, expected) => {
+  ])('--validate finds %s', async (_, readers, list, key, expected) => {
+    const isLeak = readers.some(({ recipient }) => !list.includes(recipient));
     const encryptText = (text) =>
       encrypt(
         secret(text),
@@ -158,15 +159,25 @@ describe('readers that differ from the list', () => {
 
     for (const files of [value, whole]) {
       const { code, stderr } = await validate({ key, files: { ...files, '/.age-recipients': list } });
-      expect({ code, stderr }).toEqual({ code: 0, stderr: expect.stringContaining(expected) });
-      expect(stderr).toMatch(/note: group_vars\/all\.yaml[^]*secrets rekey group_vars`/);
+      expect({ code, stderr }).toEqual({ code: isLeak ? 3 : 0, stderr: expect.stringContaining(expected) });
+      expect(stderr).toMatch(/group_vars\/all\.yaml[^]*secrets rekey group_vars`/);
     }
   });
 
-  test('a value that was copied to a file with another list is noted only there', async () => {
+  test('a revoked key does not stop a run', async () => {
+    const text = await encrypt(secret(`port: 80\nshop:\n  token: '{"id":1}'\n`), [
+      production.recipient,
+      developer.recipient,
+    ]);
+    const files = { 'all.yaml.age': text, '/.age-recipients': production.recipient };
+    const { run } = createProject({ key: production.key, files });
+    expect(await run(['--check'], bookOf(tasks('idle', async () => undefined)))).toMatchObject({ code: 0 });
+  });
+
+  test('a value that was copied to a file with another list is a fault only there', async () => {
     const files = { 'all.yaml': shopVars, '/qa/.age-recipients': developer.recipient, '/qa/vars.yaml': shopVars };
     const { stderr } = await validate({ key: production.key, files }, '-e', '@qa/vars.yaml');
-    expect(stderr).toMatch(/note: qa\/vars\.yaml {2}encrypted for your key \w+, which is not in qa\/\.age-recipients/);
+    expect(stderr).toMatch(/qa\/vars\.yaml {2}encrypted for your key \w+, which is not in qa\/\.age-recipients/);
     expect(stderr).not.toContain('all.yaml');
   });
 

@@ -3,7 +3,8 @@
 import { isControlPlane, isEtcdMember, isNode, usesExternalEtcd } from '../../cluster/core/topology.ts';
 import { checkDownloads, stageDownloads } from '../../cluster/features/upgrade/download-steps.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
-import { absent, packageRepo, type Step } from '../../lib/index.ts';
+import { kubernetesRepo } from '../../kube/kubeadm/repository.ts';
+import { absent, type Step } from '../../lib/index.ts';
 import { containerd } from '../../roles/containerd/index.ts';
 import { etcd } from '../../roles/etcd/index.ts';
 import { etcdClient } from '../../roles/etcd-client/index.ts';
@@ -29,7 +30,7 @@ export async function downloadAll(conversion: Conversion): Promise<void> {
   if (isNode(host)) {
     const { deb, rpm } = vars.kubePackages(host);
     await context.ensure(survey.list('repositories').map((path) => absent(path)));
-    await context.ensure(packageRepo('kubernetes', { deb, rpm }));
+    await context.ensure(kubernetesRepo({ deb, rpm }));
   }
   await context.use(stageDownloads(listInstallSteps(conversion)));
 }

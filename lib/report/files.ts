@@ -1,7 +1,6 @@
 import { appendFileSync, closeSync, existsSync, openSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
-import { warn } from '../core/warning.ts';
 import { writeAndRename } from '../core/write-file.ts';
 import type { ReportDocument, View } from './events.ts';
 import { createHtmlDocument } from './html/page.ts';
@@ -19,11 +18,6 @@ export const createJunitView = (path: string, failsOnDrift = false): View =>
 const privateMode = 0o600;
 
 export function createHtmlView(path: string): View {
-  if (/\.(?!x?html?$)[a-z]+$/i.test(path))
-    warn(
-      `--report writes HTML, although ${path} has another extension; --junit writes XML, and --log JSON lines`,
-      'report-format',
-    );
   // An existing report keeps its mode, so that a web server can still read it.
   return createFileView(path, createHtmlDocument(), existsSync(path) ? statSync(path).mode & 0o666 : privateMode);
 }

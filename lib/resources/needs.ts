@@ -11,7 +11,7 @@ export type RepositoryKey =
   | {
       /** The host downloads the key from this URL. */
       readonly url: string;
-      /** The hex checksum of the file at `url`. Without it, the key is trusted on first use. */
+      /** The hex checksum of the file at `url`. Without it, the key is trusted on first use, which needs HTTPS. */
       readonly sha256?: string | undefined;
       /** Has an extended copy if the key at `url` expires. It is used only if its fingerprint is the same. */
       readonly fallbackUrl?: string | undefined;

@@ -1,6 +1,7 @@
 import { downloadTools } from '../../kube/downloads/tools.ts';
 import { cniPackageHeld, nodePackages } from '../../kube/kubeadm/packages.ts';
-import { defineRole, packageRepo, service } from '../../lib/index.ts';
+import { kubernetesRepo } from '../../kube/kubeadm/repository.ts';
+import { defineRole, service } from '../../lib/index.ts';
 import { kubePackagesInput } from './vars.ts';
 
 /** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
@@ -12,7 +13,7 @@ export const kubePackages = defineRole({
 
     await ensure(
       ...downloadTools(vars),
-      packageRepo('kubernetes', { deb: vars.deb, rpm: vars.rpm }),
+      kubernetesRepo({ deb: vars.deb, rpm: vars.rpm }),
       packages,
       cniPackageHeld(packages),
       // The kubelet is expected to crash-loop until kubeadm writes its configuration.

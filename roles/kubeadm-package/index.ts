@@ -1,5 +1,6 @@
 import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
-import { defineRole, packageRepo, pkg } from '../../lib/index.ts';
+import { kubernetesRepo } from '../../kube/kubeadm/repository.ts';
+import { defineRole, pkg } from '../../lib/index.ts';
 
 const kubeadmPackageVars = kubePackagesVars.omit({ upgrade: true });
 
@@ -11,6 +12,6 @@ export const kubeadmPackage = defineRole({
   name: 'kubeadm-package',
   vars: kubeadmPackageVars,
   async run({ ensure }, { version, deb, rpm }) {
-    await ensure(packageRepo('kubernetes', { deb, rpm }), pkg(['kubeadm'], { version, hold: true }));
+    await ensure(kubernetesRepo({ deb, rpm }), pkg(['kubeadm'], { version, hold: true }));
   },
 });

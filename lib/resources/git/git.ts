@@ -20,6 +20,7 @@ import {
 } from '../files/safe-path.ts';
 import { toActAs, toWriteIn } from '../needs-root.ts';
 import { type Note, notesFrom } from '../note-ids.ts';
+import { silentChange } from '../notifying-changes.ts';
 import { readFields } from '../parse.ts';
 import { withQuery } from '../query.ts';
 
@@ -52,7 +53,6 @@ export interface GitState {
   readonly emptySubmodule?: string | undefined;
   /** The ref with the local commits that a checkout has replaced, if any. */
   readonly keptRef?: string | undefined;
-  readonly isShallow?: boolean;
   /** The directory of a submodule that only an earlier commit had, if any. */
   readonly formerSubmodule?: string | undefined;
 }
@@ -82,7 +82,13 @@ ${toWriteIn(checkout.path)}`,
         ...notesFrom((state: GitState) => describeLeftovers(state, checkout)),
       },
     ),
-    diff: (state) => gitChanges(state, checkout),
+    diff(state) {
+      // Every change checks out the submodules.
+      const changes = gitChanges(state, checkout);
+      if (changes.length > 0 || state.emptySubmodule === undefined) return changes;
+      // The commit stays, so a service that runs it is not restarted.
+      return [silentChange({ path: `check out the submodule ${state.emptySubmodule}` })];
+    },
     refuse: (state) => stateError(state, checkout),
     async apply(host) {
       const runOptions = { what: `git checkout ${ref}`, timeout: 3600 };
@@ -94,31 +100,20 @@ ${toWriteIn(checkout.path)}`,
   };
 }
 
-/** Names what an earlier commit or option has left in the checkout. */
+/** Names what an earlier commit has left in the checkout. */
 function describeLeftovers(state: GitState, checkout: Checkout): readonly Note[] {
-  const { keptRef, isShallow, formerSubmodule, emptySubmodule } = state;
-  const { path, depth } = checkout;
+  const { keptRef, formerSubmodule } = state;
+  const { path } = checkout;
   const notes: Note[] = [];
   if (keptRef !== undefined)
     notes.push({
       id: 'git-local-commits',
       text: `${path} had local commits, which are no longer checked out; push ${keptRef} if you need them, then delete it with git update-ref -d`,
     });
-  if (isShallow === true && depth === undefined)
-    notes.push({
-      id: 'git-shallow',
-      text: `${path} is a shallow clone, although depth is not set; run git fetch --unshallow there, or set depth`,
-    });
   if (formerSubmodule !== undefined)
     notes.push({
       id: 'git-submodule-kept',
       text: `${path}/${formerSubmodule} is no longer a submodule, but its files stay; remove it with absent()`,
-    });
-  // Every change checks out the submodules. Without one they stay empty, because the host may have no access to them.
-  if (emptySubmodule !== undefined && gitChanges(state, checkout).length === 0)
-    notes.push({
-      id: 'git-submodule-empty',
-      text: `the submodule ${emptySubmodule} of ${path} is empty; run git submodule update --init --recursive there, or keep it empty with git config submodule.NAME.update none`,
     });
   return notes;
 }
@@ -164,7 +159,6 @@ function parseGitState(out: Buffer, ref: string): GitState {
     isInterrupted,
     emptySubmodule: value('empty'),
     keptRef: value('kept'),
-    ...(value('shallow') !== undefined && { isShallow: true }),
     formerSubmodule: value('former'),
   };
 }
@@ -239,7 +233,7 @@ const readMarker = (ref: string): Script => sh`read -r unfinished <${marker} ||
   unfinished=$(git rev-parse -q --verify ${`${isCommit(ref) ? ref : 'FETCH_HEAD'}^{commit}`})`;
 
 /**
- * Prints `edited yes` for changes that the marker does not explain, `shallow yes`, and `empty PATH` and `former PATH`
+ * Prints `edited yes` for changes that the marker does not explain, and `empty PATH` and `former PATH`
  * for submodules.
  */
 const examineWorkTree = (ref: string): Script => sh`${defineWorkTree()}
@@ -248,7 +242,6 @@ if [ -e ${marker} ]; then
   if [ "$(in_repositories print_local_work "$unfinished")" ]; then echo 'edited yes'; fi
 fi
 in_repositories print_empty_submodules "$head"
-if [ -e .git/shallow ]; then echo 'shallow yes'; fi
 git config --local --name-only --list | sed -n 's/^submodule\.\(.*\)\.url$/\1/p' | while IFS= read -r name; do
   if [ -f "$name/.git" ] && [ -z "$(git ls-files -- "$name")" ]; then printf 'former %s\n' "$name"; fi
 done

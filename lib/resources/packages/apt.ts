@@ -2,7 +2,9 @@ import { asKonvergeError } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { Writer } from '../contract.ts';
+import { recordTransaction } from '../system/new-kernels.ts';
 import { aptOptions, installArguments, upgradeArguments } from './apt-arguments.ts';
+import { checkAptSourcesAtEnd } from './apt-sources.ts';
 import { buildSpecs, listProviders, listVersions } from './apt-versions.ts';
 import { expandDebArchitectures } from './architecture.ts';
 import type { PackageOptions } from './package-manager.ts';
@@ -27,6 +29,7 @@ wrap_systemctl ${stoppedUnits} "$@"`;
  */
 const aptEnvironment = (): Script => sh`
 export DEBIAN_FRONTEND=noninteractive APT_LISTCHANGES_FRONTEND=none NEEDRESTART_SUSPEND=1 UCF_FORCE_CONFFOLD=1
+${recordTransaction}
 shim_dir=/var/lib/konverge/no-start
 mkdir -p "$shim_dir" && printf '%s\n' ${wrapperProgram().text} >"$shim_dir/systemctl" || exit 1
 chmod 755 "$shim_dir/systemctl" || exit 1
@@ -78,6 +81,7 @@ async function runInstall(
     await check();
     await runTools(host, lines(aptEnvironment(), script([])), { what });
   }
+  checkAptSourcesAtEnd(host.host);
 }
 
 /** Installs all packages in one transaction. @throws PackageMissing, CommandFailed */
@@ -152,6 +156,7 @@ if ${hasUnfinishedDpkgRun}; then tool 'apt-get install --fix-broken' apt_except 
 tool ${what} apt_except ${upgradeArguments} || fail
 ${resumeStoppedUnits}`;
   await runTools(host, lines(aptEnvironment(), defineAptExcept(exclude), upgrade), { what });
+  checkAptSourcesAtEnd(host.host);
 }
 
 /** Installs a .deb file, and its dependencies from the repositories. Missing or outdated lists are updated first. */

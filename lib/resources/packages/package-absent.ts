@@ -10,18 +10,19 @@ import { packageNames, packageSettings } from './package-manager.ts';
 import { type PlannedPackage, plannedChange, removalPlan } from './package-plan.ts';
 import { findPackage, listInstalled, type PackageState, packageProbe, readProbe } from './package-probe.ts';
 import { checkRemovals, vitalPackages } from './removals.ts';
+import { refuseRunningDependents } from './running-dependents.ts';
 import { explainTransaction } from './simulation.ts';
 
 export interface PackageAbsentOptions {
   /** Also deletes the configuration files of the named packages. Default: false. */
   readonly purge?: boolean;
-  /** What to do with installed packages that depend on the named ones. Default: `remove`. */
+  /** What to do with installed packages that depend on the named ones. By default they are removed, except for a manually installed one with a running service. */
   readonly dependents?: 'remove' | 'refuse';
 }
 
 /**
  * Removes packages and the packages that depend on them, and lists both. Their dependencies are kept.
- * @throws Refused if that would remove an essential package or sshd, or any dependent with `dependents: 'refuse'`
+ * @throws Refused if that would remove an essential package, sshd or a running service that is not named, or any dependent with `dependents: 'refuse'`
  * @example
  * ```ts
  * await ensure(pkgAbsent('telnet', { purge: true }));
@@ -29,11 +30,11 @@ export interface PackageAbsentOptions {
  */
 export function pkgAbsent(
   packages: string | readonly string[],
-  { purge = false, dependents = 'remove' }: PackageAbsentOptions = {},
+  { purge = false, dependents }: PackageAbsentOptions = {},
 ): Resource<PackageState> {
   const names = packageNames(packages);
   const id = names.join(' ');
-  if (dependents !== 'remove' && dependents !== 'refuse')
+  if (dependents !== undefined && dependents !== 'remove' && dependents !== 'refuse')
     throw badInput(`pkgAbsent ${id}: dependents has an unknown value`, { fix: "use 'remove' or 'refuse'" });
 
   return {
@@ -55,7 +56,10 @@ export function pkgAbsent(
     async explain(host, changes, run) {
       const state = await readProbe(host, packageProbe({ names }));
       const installed = listInstalled(names, state).map(({ name }) => name);
-      await checkRemovals(host, `pkgAbsent ${id}`, changes, installed);
+      const action = `pkgAbsent ${id}`;
+      await checkRemovals(host, action, changes, installed, async (others) => {
+        if (dependents === undefined) await refuseRunningDependents(host, action, others, run);
+      });
       if (state.manager === 'apt') return changes;
       const command = removeCommand(installed);
       return explainTransaction(changes, run, (isFresh) => simulateDnf(host, command, names, isFresh));

@@ -37,6 +37,7 @@ import {
   isPrivate,
   keyChange,
   keyText,
+  listKeyFaults,
   type RepoLayout,
 } from './repo-definition.ts';
 
@@ -115,6 +116,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
       const after = probe.parse((await host.run(probe.script, { what: 'read the rpm keys' })).stdout);
       await reimportKey(host, layout, [...renewal(after).staleImports.keys()]);
     },
+    faults: [options.deb, options.rpm].flatMap((each) => (each === undefined ? [] : listKeyFaults(name, each.key))),
     needs: { repository: options },
   };
 }

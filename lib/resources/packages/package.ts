@@ -1,9 +1,10 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { lines, sh } from '../../script/sh.ts';
 import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { notesFrom, type Remark, withId } from '../note-ids.ts';
 import { silentChange } from '../notifying-changes.ts';
 import { kindWithTraits } from '../traits.ts';
 import { aptHold, aptInstall, aptMarkManual, aptUpgrade, keepingAptHolds } from './apt.ts';
@@ -148,7 +149,7 @@ function buildProbe(names: readonly string[], desired: PackageOptions): Probe<Pa
   return packageProbe({ names, pin: desired.version, virtual: acceptsProvider(desired), marks: true, plan, alone });
 }
 
-function listNotes({ manager, plan }: PackageState): readonly Note[] {
+function listNotes({ manager, plan }: PackageState): readonly Remark[] {
   const { keptBack = [], locked = [] } = plan ?? {};
   const command = manager === 'apt' ? 'apt-get --simulate install' : 'dnf --assumeno --best upgrade';
   const kept = `${manager} leaves out the upgrade of ${keptBack.join(', ')}`;
@@ -158,9 +159,11 @@ function listNotes({ manager, plan }: PackageState): readonly Note[] {
       'package-kept-back',
       keptBack.length === 0 ? [] : [`${kept}, because of ${reasons}; see \`${command} NAME\``],
     ),
-    ...withId(
-      'package-locked',
-      locked.map((name) => `${name} is still locked; release it with \`dnf versionlock delete ${name}\``),
+    ...locked.map((name) =>
+      fault('package-locked', {
+        message: `${name} is still locked by dnf's versionlock, although hold is false`,
+        fix: `release it with \`dnf versionlock delete ${name}\`, or omit hold`,
+      }),
     ),
   ];
 }

@@ -15,6 +15,7 @@ export const installing = (names: readonly string[]): string => `installing ${na
  * Checks the removals among `changes`, and returns the changes.
  * @param action - such as `installing nginx`
  * @param named - the installed packages that the action is meant to remove
+ * @param checkOthers - gets the removed packages that no declaration names, before they get a note
  * @throws Refused unless the fault is lifted
  */
 export async function checkRemovals(
@@ -22,6 +23,7 @@ export async function checkRemovals(
   action: string,
   changes: readonly Change[],
   named: readonly string[] = [],
+  checkOthers?: (names: readonly string[]) => Promise<void>,
 ): Promise<readonly Change[]> {
   const removals = listRemovals(changes);
   if (removals.length + named.length === 0) return changes;
@@ -52,8 +54,10 @@ export async function checkRemovals(
   if (vital.length > 0) report(vitalFault(action, vital));
 
   const rest = others.filter((name) => !vital.includes(name));
-  if (rest.length > 0)
-    host.note?.(`${action} also removes ${rest.join(', ')}; ${declareAbsent(rest)}`, 'package-removed');
+  if (rest.length === 0) return changes;
+
+  await checkOthers?.(rest);
+  host.note?.(`${action} also removes ${rest.join(', ')}; ${declareAbsent(rest)}`, 'package-removed');
   return changes;
 }
 

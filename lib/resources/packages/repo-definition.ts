@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
 import { badInput } from '../../core/errors.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import { hasUrlCredentials, withoutCredentials } from '../../core/url-credentials.ts';
 import { isSha256 } from '../../schema/fields.ts';
@@ -142,6 +143,18 @@ export function checkKey(name: string, key: RepositoryKey): void {
       fix: 'use the output of sha256sum for the key file',
     });
   }
+}
+
+/** Whoever can answer an HTTP request for the key can install packages as root. A fallback must have the same fingerprint. */
+export function listKeyFaults(name: string, key: RepositoryKey): readonly Fault[] {
+  if ('text' in key || key.sha256 !== undefined || !key.url.startsWith('http://')) return [];
+  if (/^(?:localhost|127(?:\.\d+){3}|\[::1\])$/.test(URL.parse(key.url)?.hostname ?? '')) return [];
+  return [
+    fault('repository-key-unverified', {
+      message: `package repository ${name}: nothing verifies the key from ${withoutCredentials(key.url)}`,
+      fix: "set the key's sha256, pass its text, or use an https URL",
+    }),
+  ];
 }
 
 /** Compares the desired key with the key file on the host. */

@@ -29,7 +29,7 @@ import {
   type VenvState,
   venvError,
   venvErrors,
-  withInterpreterNote,
+  withInterpreterCheck,
 } from './venv.ts';
 
 export interface PipAbsentOptions {
@@ -80,7 +80,7 @@ ${isEmpty ? sh`` : sh`${python} -c ${requirementsInstall} ${request} >&2 || ${en
     kind: 'pip',
     id,
     ...parts,
-    probe: options.python === undefined ? parts.probe : withInterpreterNote(parts.probe, venv, interpreter),
+    probe: options.python === undefined ? parts.probe : withInterpreterCheck(parts.probe, venv, interpreter),
     diff: (state) => listInstallations(state, packages, requirements),
     async apply(host) {
       const runOptions = { ...venv.exec.input, what: 'pip install', timeout: 3600 };

@@ -1,6 +1,7 @@
 // The scripts that enter, inspect and repair a virtual environment. They run in its directory, as its owner.
 
 import { type KonvergeError, refused } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
 import type { Probe } from '../contract.ts';
@@ -15,7 +16,6 @@ import {
   throwIfUntrusted,
 } from '../files/safe-path.ts';
 import { withFindings } from '../findings.ts';
-import { withId } from '../note-ids.ts';
 
 export interface Venv {
   readonly path: string;
@@ -92,8 +92,8 @@ export function interpreterError({ path }: Venv, { rows }: VenvState): KonvergeE
   });
 }
 
-/** An existing environment keeps the Python that created it. The note says if `interpreter` is another minor version. */
-export function withInterpreterNote(
+/** An existing environment keeps the Python that created it. It is a fault if `interpreter` is another minor version. */
+export function withInterpreterCheck(
   probe: Probe<VenvState>,
   { path, exec }: Venv,
   interpreter: string,
@@ -103,14 +103,14 @@ timeout 5 cat ${`${path}/pyvenv.cfg`} | minor 'version[_a-z]* = '
 ${interpreter} -V | minor 'Python '`);
 
   return withFindings(probe, printVersions, ([own, declared]) =>
-    withId(
-      'venv-other-python',
-      declared === undefined || declared === own
-        ? []
-        : [
-            `${path} has Python ${own}, but ${interpreter} is ${declared}; remove the environment, so that the next run creates it again`,
-          ],
-    ),
+    declared === undefined || declared === own
+      ? []
+      : [
+          fault('venv-other-python', {
+            message: `${path} has Python ${own}, but ${interpreter} is ${declared}`,
+            fix: 'remove the environment, so that the next run creates it again',
+          }),
+        ],
   );
 }
 

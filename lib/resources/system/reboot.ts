@@ -7,14 +7,14 @@ import { parseLogin, printLogin } from '../accounts/login.ts';
 import type { AnyResource, Ensurable, PriorChanges, Resource, Writer } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { evidenceOf } from '../evidence.ts';
-import { withFindings } from '../findings.ts';
+import { type Findings, findingsOf, withFindings } from '../findings.ts';
 import { listStamps, shortHash, stampPathOfKey } from '../handlers/watch.ts';
 import { stdoutUnlessLost } from '../incomplete-output.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 import { checkOnce } from '../once.ts';
 import { withQuery } from '../query.ts';
 import { conditionProbe } from '../unless.ts';
+import { hasExpectedKernel, listKernelFaults, printNewKernels } from './new-kernels.ts';
 
 /** Sets `$boot` to the kernel's boot id and the start time of PID 1. In a container, only the latter changes. */
 export const readBoot: Script = sh`read -r boot </proc/sys/kernel/random/boot_id && read -r init </proc/1/stat || exit
@@ -102,7 +102,7 @@ export interface RebootOptions {
 /** `unseen` if the host has no record of a change, and `done` if it has rebooted since. */
 type Progress = 'unseen' | 'pending' | 'done';
 
-export interface RebootState {
+export interface RebootState extends Findings {
   readonly isController: boolean;
   /** Identifies the current boot. */
   readonly boot: string;
@@ -135,17 +135,6 @@ for installed in $(rpm -q --qf '%{INSTALLTIME}\n' ${rpmRebootPackages} | grep -x
   if [ "$installed" -gt "$booted" ] && [ "$installed" -le "$(date +%s)" ]; then exit 0; fi
 done
 exit 1`;
-
-/** Without unattended-upgrades, not even a kernel creates /run/reboot-required on Debian. */
-const printNewKernels = sh`${readBoot}
-${readBootTime}
-find /boot -maxdepth 1 -type f -name 'vmlinu[xz]-*' -newerct "@$((booted + 1))" ! -newerct now`;
-
-const describeNewKernels = (paths: readonly string[]): readonly string[] =>
-  paths.map(
-    (path) =>
-      `${path} was installed since the boot, but no package has asked for a reboot; set \`on\` or \`once\` to start it`,
-  );
 
 /**
  * Reboots the host if that is needed, and waits until it has booted. The connection, the lock and the facts are then
@@ -183,11 +172,12 @@ export function reboot(options: RebootOptions = {}): Resource<RebootState> {
     needsRoot: onlyRootCan('reboot the host'),
     probe:
       when === rebootRequired
-        ? withFindings(probe, printNewKernels, (rows) => withId('reboot-new-kernel', describeNewKernels(rows)))
+        ? withFindings(probe, lines(readBoot, readBootTime, printNewKernels), listKernelFaults)
         : probe,
     diff(state, prior) {
+      const isRequired = state.isRequired || hasExpectedKernel(findingsOf(state));
       const reasons = [
-        ...(state.isRequired ? [when === rebootRequired ? 'updated packages' : 'its condition'] : []),
+        ...(isRequired ? [when === rebootRequired ? 'updated packages' : 'its condition'] : []),
         ...(state.once === 'pending' ? [`${once}`] : []),
         ...watched.filter((resource, i) => isPending(resource, state.changes[i], prior, self)).map((cause) => cause.id),
       ];

@@ -147,10 +147,3 @@ it('mount names a file system that is read-only, has other options or is hidden'
   expect(await host.notes(data)).toEqual(notes('hidden by the later mount at /srv/a b'));
   expect(await host.notes(tmpfs('/srv/a b/other', 'ro'))).toEqual([]);
 });
-
-it('reboot names a new kernel for which no package has asked for a reboot', async () => {
-  const host = await machine('dash', await sandbox({ folders: ['/boot', '/run'] }));
-  expect(await host.notes(k.reboot())).toEqual([]);
-  await host.put('/boot/vmlinuz-9', '');
-  expect(await host.notes(k.reboot())).toEqual(notes('/boot/vmlinuz-9 was installed'));
-});

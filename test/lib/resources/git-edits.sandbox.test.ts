@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
 import { git } from '../../../lib/resources/git/git.ts';
-import { notesOf } from '../../../lib/resources/note-ids.ts';
+import { notifiesFrom } from '../../../lib/resources/notifying-changes.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
-import { type Shell, shells } from '../../support/resource-harness.ts';
+import { noPriorChanges, type Shell, shells } from '../../support/resource-harness.ts';
 import { expectFailure, type Machine, machine } from './machine.ts';
 
 const repo = 'file:///srv/origin';
@@ -94,17 +94,13 @@ cd /srv/origin; git submodule -q add file:///srv/second; git commit -qm second; 
   expect(await host.sh(sh`cd /srv/app; cat lib/code second/code`)).toBe('two\ntwo');
 });
 
-it.each(shells)('keeps the empty submodule of a plain clone, with a note that helps, under %s', async (shell) => {
+it.each(shells)('checks out the empty submodule of a plain clone, and notifies no handler, under %s', async (shell) => {
   const host = await withNewRelease(shell);
-  const notes = async () => notesOf(app.probe, await host.read(app.probe));
-  await host.sh(sh`rm -rf /srv/app; git clone -q ${repo} /srv/app; mv /srv/lib /srv/away`);
+  await host.sh(sh`rm -rf /srv/app; git clone -q ${repo} /srv/app; git -C /srv/app config submodule.lib.update none`);
   expect(await host.ensure(app)).toEqual([]);
-  expect(await notes()).toEqual([{ id: 'git-submodule-empty', text: expect.stringContaining('lib of /srv/app') }]);
 
-  await host.sh(sh`git -C /srv/app config submodule.lib.update none`);
-  expect(await notes()).toEqual([]);
-
-  await host.sh(sh`mv /srv/away /srv/lib; cd /srv/app; git config --unset submodule.lib.update
-git submodule -q update --init --recursive`);
-  expect([await notes(), await summarize(host)]).toEqual([[], released]);
+  await host.sh(sh`git -C /srv/app config --unset submodule.lib.update`);
+  expect(notifiesFrom(app, await host.read(app.probe), noPriorChanges)).toBe(false);
+  expect(await host.ensure(app)).toEqual(['check out the submodule lib']);
+  expect(await summarize(host)).toBe(released);
 });

@@ -26,17 +26,16 @@ it.each(shells)('clones as a user and follows a branch under %s', async (shell) 
   expect(await host.sh(sh`cd '/srv/a b/app'; cat file; find . ! -user daemon`)).toBe('three');
 });
 
-it.each(shells)('names the shallow history and the submodule of an earlier declaration under %s', async (shell) => {
+it.each(shells)('names the submodule of an earlier declaration under %s', async (shell) => {
   const { host } = await withOrigin(shell);
   await host.sh(sh`git config --system protocol.file.allow always; git clone -q /srv/origin /srv/library
 cd /srv/origin; git submodule -q add /srv/library 'lib/a b'; git commit -qm submodule`);
   expect(await host.notes(git('/srv/app', { repo, depth: 1 }))).toEqual([]);
   expect(await host.notes(git('/srv/app', { repo, ref: 'v1' }))).toEqual([
-    expect.stringContaining('/srv/app is a shallow clone'),
     expect.stringContaining('/srv/app/lib/a b is no longer a submodule'),
   ]);
 
-  await host.sh(sh`cd /srv/app; git fetch -q --unshallow; rm -r 'lib/a b'`);
+  await host.sh(sh`cd /srv/app; rm -r 'lib/a b'`);
   expect(await host.notes(git('/srv/app', { repo, ref: 'v1' }))).toEqual([]);
 });
 

@@ -22,6 +22,7 @@ import { runLocalPlay } from '../../../support/local-play.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
 import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, localWriter, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
+import { stubRunningService } from './running-service.ts';
 
 // What transactions and `autoremove` take away, with the real apt and dnf in an overlay.
 
@@ -29,7 +30,7 @@ const version = '1.0-1';
 const common = [
   { name: 'wall', version },
   { name: 'rpc', version, provides: ['portmap'] },
-  { name: 'nfs', version, depends: ['rpc'] },
+  { name: 'nfs', version, depends: ['rpc'], program: ':' },
 ];
 const repos = { apt: '', dnf: '' };
 let dir: string;
@@ -104,6 +105,20 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
       'Refused: pkgAbsent rpc removes nfs, which role base declares [declared-package-removed]',
     ]);
     expect(await run(box, [role('base', pkg(['wall', 'nfs']))])).toEqual([]);
+  });
+
+  test('a dependent with a running service is removed only if that is named, or if it came as a dependency', async () => {
+    const box = await host(manager, 'nfs');
+    await stubRunningService(box, manager, 'nfs');
+    const outcome = async (...resources) => (await run(box, [role('base', ...resources)], true)).join('\n');
+    expect(await outcome(pkgAbsent('rpc'))).toBe(
+      'Refused: pkgAbsent rpc also removes nfs, and thereby ends nfs.service [package-removed]',
+    );
+    expect(await outcome(pkgAbsent(['rpc', 'nfs']))).not.toContain('Refused');
+    expect(await outcome(pkgAbsent('rpc', { dependents: 'remove' }))).not.toContain('Refused');
+
+    await box.inside(manager === 'apt' ? sh`apt-mark auto nfs` : sh`dnf -y mark remove nfs`);
+    expect(await outcome(pkgAbsent('rpc'))).not.toContain('Refused');
   });
 
   test('with markManual: false, a dependency stays one', async () => {

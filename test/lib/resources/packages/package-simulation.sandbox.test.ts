@@ -231,7 +231,9 @@ mkdir -p /etc/dnf/plugins; echo 'db-0:1.0-1.*' >/etc/dnf/plugins/versionlock.lis
     const state = await probeOn('dash', latest, box);
     expect(latest.diff(state, noPriorChanges)).toEqual([]);
     expect(latest.probe.notes?.(state)).toEqual([expect.stringContaining('upgrade of client, because')]);
-    expect(await notesOf(box, pkg('db', { hold: false }))).toEqual([expect.stringContaining('db is still locked')]);
+    const faultsOf = async (resource) => resource.probe.faults(await probeOn('dash', resource, box));
+    expect(await faultsOf(pkg('db', { hold: false }))).toMatchObject([{ id: 'package-locked' }]);
+    expect(await faultsOf(pkg('db'))).toEqual([]);
     expect(await notesOf(box, pkgAbsent('shell'))).toEqual([expect.stringContaining('client provides shell')]);
     await box.inside(sh`sed -i s/best=False/best=True/ /etc/dnf/dnf.conf`);
     await expect(check(box, pkgUpgrade())).rejects.toMatchObject(failure('nothing provides nothing'));

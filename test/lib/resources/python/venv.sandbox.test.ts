@@ -10,8 +10,12 @@ test.each(shells)('names an environment of another Python than the declared one,
   // A stub, because the machine has one version of Python.
   await host.stub('python9', 'echo Python 9.1.0');
 
-  expect(await host.notes(pip('/srv/venv', { python: 'python3' }))).toEqual([]);
-  expect(await host.notes(pip('/srv/venv', { python: 'python9' }))).toEqual([
-    expect.stringMatching(/^\/srv\/venv has Python 3\.\d+, but python9 is 9\.1;/),
+  const faultsOf = async (options) => {
+    const { probe } = pip('/srv/venv', options);
+    return probe.faults?.(await host.read(probe)) ?? [];
+  };
+  expect([await faultsOf({}), await faultsOf({ python: 'python3' })]).toEqual([[], []]);
+  expect(await faultsOf({ python: 'python9' })).toMatchObject([
+    { message: expect.stringMatching(/^\/srv\/venv has Python 3\.\d+, but python9 is 9\.1$/) },
   ]);
 });

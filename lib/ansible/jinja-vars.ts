@@ -96,6 +96,9 @@ export function createJinjaVars(
   const varsByHost = new Map<string, MapTree['entries']>();
   const getVars = (host: string, isTask: boolean): MapTree['entries'] =>
     getOrAdd(varsByHost, `${isTask} ${host}`, () => readVars(host, sources, isTask, overrides));
+  const namesByHost = new Map<string, ReadonlySet<string>>();
+  const getNames = (host: string): ReadonlySet<string> =>
+    getOrAdd(namesByHost, host, () => new Set(listVars(host, sources, false, overrides).keys()));
   return (onSensitive) => {
     const files = openFiles(onSensitive);
     const read = (host: string, name: string, fallback?: Fallback): unknown => {
@@ -116,6 +119,7 @@ export function createJinjaVars(
     };
     const hostVars: HostVarsReader = {
       listHosts: () => [...inventory.hosts.keys()],
+      defines: (host, name) => inventory.hosts.has(host) && getNames(host).has(name),
       find(host) {
         if (inventory.hosts.has(host)) return (name) => read(host, name);
         return implicitHosts.has(host) && context.rules === '2.19'

@@ -30,19 +30,24 @@ export function readInventoryVar(name: string, host: string, sources: TemplateSo
   );
 }
 
+/** Whether the inventory sets a var for the host. */
+export const isDefinedInInventory = (name: string, host: string, inventory: HostInventory): boolean =>
+  openHostVars({ inventory, onSecret: () => undefined }).defines(host, name);
+
 const withFacts =
   (vars: LookUp, getFacts: () => Facts): LookUp =>
   (name) =>
     isFactVar(name) ? factVar(name, getFacts(), () => undefined) : vars(name);
 
 /** In a repository the hosts have only Ansible's vars. Otherwise they also have those of konverge's own files. */
-function openHostVars({ inventory, onSecret }: TemplateSources): HostVarsReader {
+function openHostVars({ inventory, onSecret }: Omit<TemplateSources, 'getFacts'>): HostVarsReader {
   const { source, overrides } = inventory;
   const ansible = source?.openHostVars?.(overrides, onSecret);
   if (ansible !== undefined && source?.repository !== undefined) return ansible;
   const hosts = new Map(withoutLeavingHosts(inventory.hosts).map((host) => [host.name, host]));
   return {
     listHosts: () => ansible?.listHosts() ?? [...hosts.keys()],
+    defines: (name, key) => ansible?.defines(name, key) === true || hasOwnVar(key, hosts.get(name)),
     find(name) {
       const host = hosts.get(name);
       const vars = ansible?.find(name);
@@ -53,6 +58,12 @@ function openHostVars({ inventory, onSecret }: TemplateSources): HostVarsReader 
       };
     },
   };
+}
+
+/** A var that is encrypted for others or needs facts is a getter, which would throw. */
+function hasOwnVar(name: string, host: Host | undefined): boolean {
+  const property = isObject(host?.vars) ? Object.getOwnPropertyDescriptor(host.vars, name) : undefined;
+  return property !== undefined && (!('value' in property) || property.value !== undefined);
 }
 
 /** Gives a host of hosts.ts the vars that it would have in an Ansible inventory. */

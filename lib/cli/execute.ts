@@ -3,6 +3,7 @@
 import { dirname } from 'node:path';
 import { formatCount } from '../core/count.ts';
 import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
+import { reportFault } from '../core/faults.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { currentRun } from '../core/run.ts';
 import { closest } from '../core/suggest.ts';
@@ -15,7 +16,7 @@ import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
-import { findReaderNotes } from '../secrets/reader-notes.ts';
+import { compareReaders } from '../secrets/reader-notes.ts';
 import { assertPlannable } from '../state/apply-plan.ts';
 import { fingerprintCode } from '../state/code-fingerprint.ts';
 import { journalDirectory, readLastRun } from '../state/journal.ts';
@@ -119,10 +120,19 @@ async function validateAndRun<G extends string, V>(request: RunRequest<G, V>): P
   // `--validate` has nothing to go on with.
   const isStrict = flags.isStrict || flags.validate;
   const project = { start: request.project ?? dirname(inventory), modules, isStrict };
-  const validated = await checkProject(project, validate);
-  const readerNotes = flags.validate ? await findReaderNotes(findProjectRoot(project.start)) : [];
-  for (const note of readerNotes) warn(formatFault(note), 'secret-readers');
+  const validated = await checkProject(project, async () => {
+    const result = await validate();
+    // A real run must stay possible, because it is what rotates the secrets.
+    if (flags.validate) await reportReaders(findProjectRoot(project.start));
+    return result;
+  });
   return runSelection(definition, validated);
+}
+
+async function reportReaders(root: string): Promise<void> {
+  const { faults, notes } = await compareReaders(root);
+  for (const found of faults) reportFault(found);
+  for (const note of notes) warn(formatFault(note), note.id);
 }
 
 /** A playbook with its command line. */
@@ -242,7 +252,7 @@ async function selectAndValidate<G extends string, V>(
   const built = buildPlays(book, hosts === undefined ? cluster : { ...cluster, isSelected: (name) => hosts.has(name) });
   const plays = inventory.facts === undefined && !getUndecrypted().isPresent ? built : built.map(deferConditions);
 
-  validateTags(selection, plays);
+  const foreignTags = validateTags(selection, plays);
   const selected = selectPlays(plays, { ...selection, hosts });
   if (selected.length === 0) {
     throw badInput('nothing to run: no role matches the selected tags and hosts', {
@@ -255,7 +265,13 @@ async function selectAndValidate<G extends string, V>(
     validate: flags.list === undefined,
   });
   if (flags.list === undefined)
-    await validateBatchSteps(prepared, { plays, inventory, selection, vars: await readVarsArguments(flags.vars) });
+    await validateBatchSteps(prepared, {
+      plays,
+      foreignTags,
+      inventory,
+      selection,
+      vars: await readVarsArguments(flags.vars),
+    });
   return { selection, runnable, prepared };
 }
 
@@ -266,7 +282,10 @@ function toRun<G extends string, V>(
 ) {
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.
-  const fingerprint = { inventory: inventory.hosts, code: flags.check ? '' : fingerprintCode(program, roleDirs) };
+  const fingerprint = {
+    inventory: inventory.hosts,
+    ...(flags.check ? { code: '' } : fingerprintCode(program, roleDirs)),
+  };
 
   const remaining = lastRun === undefined ? undefined : findRemainingWork(prepared, lastRun, fingerprint);
   const resumed = lastRun === undefined || remaining === undefined ? undefined : { ...remaining, run: lastRun };
@@ -335,11 +354,14 @@ function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boo
   return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${extent}. No host was contacted.${partial.size === 0 ? '' : limit}`;
 }
 
-function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): void {
-  if (plays.some(({ steps }) => steps.some(({ acceptsAnyTag }) => acceptsAnyTag))) return;
+/** Returns the tags of `--tags` that only the program of a step can have. @throws BadInput if there is no such step */
+function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): readonly string[] {
   const known = [
     ...new Set([...plays.flatMap(collectTags), 'all', 'always', 'never', 'tagged', 'untagged']),
   ].toSorted();
+  if (plays.some(({ steps }) => steps.some(({ acceptsAnyTag }) => acceptsAnyTag)))
+    return selection.tags.filter((tag) => !known.includes(tag));
+
   for (const tag of [...selection.tags, ...selection.skipTags]) {
     if (known.includes(tag)) continue;
     const suggestion = closest(tag, known);
@@ -347,4 +369,5 @@ function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): 
       fix: `${suggestion === undefined ? '' : `did you mean '${suggestion}'? `}known tags: ${known.join(', ')}`,
     });
   }
+  return [];
 }

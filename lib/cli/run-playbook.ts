@@ -45,8 +45,9 @@ export interface PreparedRun {
   readonly inventory: readonly Host[];
   readonly loaded: LoadedInventory;
   readonly inventoryFile: string;
-  /** The result of `fingerprintCode`. */
+  /** From `fingerprintCode`. */
   readonly code: string;
+  readonly readsHostVars?: boolean;
   readonly plays: readonly PreparedPlay[];
   readonly guard?: Guard<unknown> | undefined;
   /** Whether the operator has to confirm a run, as for `reset`. */

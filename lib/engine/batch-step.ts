@@ -1,5 +1,6 @@
 // A step that acts on all hosts of a batch together, as another program does.
 
+import { fault, reportFault } from '../core/faults.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import type { PreparedStep } from '../play/role.ts';
@@ -26,6 +27,8 @@ export interface BatchAction<Result> {
   readonly hasOwnPlays: boolean;
   /** Reports faults before the first connection. */
   validate?(validation: Validation): Promise<void>;
+  /** Returns those of `tags` that the program does not have either. Only a step that accepts any tag has this. */
+  findUnknownTags?(tags: readonly string[], validation: Validation): Promise<readonly string[]>;
   /** Prepares one host, and returns what completes it. An error of either fails only that host. */
   join(
     run: RunState,
@@ -41,6 +44,8 @@ export interface BatchAction<Result> {
 export interface Validation extends Pick<Invocation, 'inventory' | 'selection' | 'vars'> {
   /** All plays of the playbook, including those that the tags do not select. */
   readonly plays: readonly Play[];
+  /** The tags of `--tags` that no play or step has. */
+  readonly foreignTags: readonly string[];
 }
 
 interface ValidatedPlay {
@@ -55,6 +60,29 @@ export async function validateBatchSteps(plays: readonly ValidatedPlay[], valida
     for (const host of play.hosts)
       for (const { prepared } of play.stepsOn(host)) if (isBatchStep(prepared)) actions.add(prepared.action);
   for (const action of actions) await action.validate?.(validation);
+
+  for (const tag of await findUnknownTags([...actions], validation)) {
+    reportFault(
+      fault('unknown-tag', {
+        message: `--tags ${tag} selects nothing, because no step and no task of Ansible has that tag`,
+        fix: 'correct the tag; --list-tags shows those of the steps, and ansible-playbook --list-tags those of a playbook',
+      }),
+    );
+  }
+}
+
+async function findUnknownTags(
+  actions: readonly BatchAction<unknown>[],
+  validation: Validation,
+): Promise<readonly string[]> {
+  const askable = actions.filter((action) => action.findUnknownTags !== undefined);
+  const steps = new Set(validation.plays.flatMap((play) => play.steps.filter(({ acceptsAnyTag }) => acceptsAnyTag)));
+  // A tag may belong to a step that this run leaves out.
+  if (askable.length < steps.size) return [];
+
+  let tags = validation.foreignTags;
+  for (const action of askable) if (tags.length > 0) tags = (await action.findUnknownTags?.(tags, validation)) ?? [];
+  return tags;
 }
 
 export interface Batch {

@@ -213,6 +213,8 @@ export interface CommandLineRules {
 }
 
 export interface HostVarsReader {
+  /** Whether the inventory sets this var for the host. It does not read the value, which may be encrypted or need facts. */
+  defines(host: string, name: string): boolean;
   readonly listHosts: () => readonly string[];
   /** Returns a function from the name of a var to its unevaluated value, or undefined for an unknown host. */
   readonly find: (host: string) => ((name: string) => unknown) | undefined;

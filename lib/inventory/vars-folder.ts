@@ -1,6 +1,6 @@
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
-import { didYouMean } from '../core/suggest.ts';
+import { closest, didYouMean, editDistance } from '../core/suggest.ts';
 import type { PathFormatter } from './locations.ts';
 import { abbreviateNames, type LocatedNote, type LocatedProblem } from './problems.ts';
 import { type MapTree, mergeMaps } from './tree.ts';
@@ -58,12 +58,14 @@ export function readVarsFolder(
   const notes: LocatedNote[] = [];
   const vars = new Map<string, MapTree>();
   const incomplete = new Set<string>();
+  const contents: Buffer[] = [];
 
   const folder = layout.isProject === true ? layout.path : join(layout.path, '..');
   for (const { owner, path } of findSources(layout, formatPath, skipped)) {
     const before = skipped.length;
     for (const file of listVarsFiles(path, skipped)) {
       const bytes = readInputFile(file);
+      if (Buffer.isBuffer(bytes)) contents.push(bytes);
       const context = { file: formatPath(file), folder, ...options };
       const { tree, ...parsed } = isIdentityOptional
         ? parseWithoutIdentity(file, bytes, context, notes)
@@ -77,8 +79,14 @@ export function readVarsFolder(
     if (skipped.slice(before).some(({ isError }) => isError)) incomplete.add(owner);
   }
 
-  for (const { path, message, fix, isError } of skipped)
-    (isError ? problems : notes).push({ origin: { file: formatPath(path) }, path: [], message, fix });
+  // A `!file` tag may read it.
+  const isNamed = (path: string): boolean =>
+    contents.some((bytes) => bytes.includes('!file') && bytes.includes(join(basename(layout.path), basename(path))));
+  for (const { path, message, fix, isError, isFault } of skipped) {
+    const located = { origin: { file: formatPath(path) }, path: [], message, fix };
+    if (isError) problems.push(located);
+    else notes.push(isFault === true && !isNamed(path) ? { ...located, faultId: 'unread-vars-file' } : located);
+  }
   return { vars, incomplete, problems, notes };
 }
 
@@ -101,7 +109,8 @@ function findSources(layout: FolderLayout, formatPath: PathFormatter, skipped: S
     const duplicate = files.get(owner ?? '');
     if (owner === undefined) {
       const unmatched = isUnrelated(name, names) ? undefined : describeUnmatched(name, layout, [...ownerByStem.keys()]);
-      if (unmatched !== undefined) skipped.push(unmatched);
+      if (unmatched !== undefined)
+        skipped.push({ ...unmatched, isFault: isMeantToBeRead(name, names, layout, [...ownerByStem.keys()]) });
     } else if (isShared && !isYamlFile(name)) {
       const message = 'belongs to the Ansible inventory, so only its connection vars are read';
       skipped.push({ path, message, fix: `set konverge's vars in ${groupFileName(owner)}.yaml`, isError: false });
@@ -136,3 +145,31 @@ function describeUnmatched(name: string, layout: FolderLayout, stems: readonly s
     isError: kind === 'group' ? isYamlFile(name) && !isDirectory : stems.includes(stem.toLowerCase()),
   };
 }
+
+/** Whether an entry that is not read has a misspelled name, rather than another purpose or another inventory. */
+function isMeantToBeRead(
+  name: string,
+  siblings: readonly string[],
+  layout: FolderLayout,
+  stems: readonly string[],
+): boolean {
+  if (layout.isShared === true || layout.isProject === true || /\.(?:disabled|off|bak|old|orig)$/i.test(name))
+    return false;
+
+  const [, base = '', extension = ''] = /^(.+)\.([a-z]+)$/i.exec(name) ?? [];
+  if (stems.includes(base)) return /^te?xt$/i.test(extension) || editDistance(extension.toLowerCase(), 'yaml') <= 1;
+
+  const stem = varsFileStem(name) ?? name;
+  if (layout.kind === 'group')
+    return getKind(join(layout.path, name)) === 'directory' || closest(stem, stems) !== undefined;
+
+  const hasEntry = (host: string): boolean => siblings.some((other) => (varsFileStem(other) ?? other) === host);
+  return stems.some((host) => withoutSeparators(host) === withoutSeparators(stem) && !hasEntry(host));
+}
+
+/** One between two digits stays, because 10.0.1.11 is not 10.0.11.1. */
+const withoutSeparators = (name: string): string =>
+  name
+    .toLowerCase()
+    .replaceAll(/[-_.]/g, '.')
+    .replaceAll(/(?<!\d)\.|\.(?!\d)/g, '');

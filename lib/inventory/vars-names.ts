@@ -9,6 +9,8 @@ export interface SkippedPath extends Diagnostic {
   readonly path: string;
   /** The user certainly expects it to be read. */
   readonly isError: boolean;
+  /** The user probably expects it to be read. */
+  readonly isFault?: boolean;
 }
 
 const varsExtension = /\.(?:ya?ml|json)(?:\.age)?$/i;

@@ -3,7 +3,7 @@ import { basename, dirname, join, resolve } from 'node:path';
 import { type AnsibleConfig, openConfig } from '../ansible/config.ts';
 import type { LookUp } from '../ansible/jinja/data.ts';
 import { invalid, JinjaError, locate, reportErrors } from '../ansible/jinja/errors.ts';
-import { Evaluation } from '../ansible/jinja/evaluation.ts';
+import { Evaluation, isFunctionName } from '../ansible/jinja/evaluation.ts';
 import { factVar } from '../ansible/jinja/facts.ts';
 import { readHeader, type Source, type Syntax } from '../ansible/jinja/lexer.ts';
 import { withinLimits } from '../ansible/jinja/limits.ts';
@@ -13,8 +13,9 @@ import type { Body } from '../ansible/jinja/scope.ts';
 import { compile } from '../ansible/jinja/statements.ts';
 import { readManagedText } from '../ansible/managed.ts';
 import { shortHostname } from '../ansible/special-vars.ts';
-import { isInventoryVar, readInventoryVar } from '../ansible/template-inventory.ts';
+import { isDefinedInInventory, isInventoryVar, readInventoryVar } from '../ansible/template-inventory.ts';
 import { selectRules } from '../ansible/version.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { lineAt } from '../core/text.ts';
@@ -43,13 +44,21 @@ export function jinja(vars: object, options: JinjaOptions | number = {}): object
   return new TemplateRenderer((request) => {
     const inventory = request.target && findInventoryOf(request.target.host);
     const rules = selectRules(ansibleVersion ?? inventory?.source?.ansibleVersion);
-    const rendering: Rendering = { ...request, given: (name) => given.get(name), inventory, facts };
+    const rendering: Rendering = {
+      ...request,
+      given: (name) => given.get(name),
+      passed: new Set(given.keys()),
+      inventory,
+      facts,
+    };
     return reportErrors(() => withRules(rules, () => withinLimits(() => render(rendering))));
   });
 }
 
 interface Rendering extends TemplateRequest {
   readonly given: LookUp;
+  /** The names of the given vars, including those that are undefined. */
+  readonly passed: ReadonlySet<string>;
   readonly inventory: HostInventory | undefined;
   readonly facts: JinjaOptions['facts'];
 }
@@ -82,12 +91,28 @@ function render(request: Rendering): string {
     const found = folders.map((folder) => join(folder, name)).find((file) => existsSync(file));
     return found === undefined ? undefined : compileFile(found, syntax, 0);
   };
-  const lookUp: LookUp = (name) => (given(name) === undefined ? builtInVar(name, role, request) : given(name));
+  const lookUp: LookUp = (name) => {
+    const value = given(name) === undefined ? builtInVar(name, role, request) : given(name);
+    if (value === undefined) reportIfNotPassed(name, request);
+    return value;
+  };
   const evaluation = new Evaluation(lookUp, () => requireSecretTemplate(request));
   const parts = evaluation.run(compileFile(path, syntax, start), load);
   return locate(
     () => placeAt(0),
     () => partText(restoreNewlines(concat(parts), text)),
+  );
+}
+
+/** Ansible would use the inventory's value, whereas here a `default` or `is defined` would hide that it is missing. */
+function reportIfNotPassed(name: string, { name: template, passed, target, inventory }: Rendering): void {
+  if (passed.has(name) || isFunctionName(name) || target === undefined || inventory === undefined) return;
+  if (!isDefinedInInventory(name, target.host.name, inventory)) return;
+  reportFault(
+    fault('template-var-not-passed', {
+      message: `the template ${template} reads ${name}, which the inventory sets, but jinja() did not get`,
+      fix: `pass it, or pass ${name}: undefined if the inventory's var is not meant`,
+    }),
   );
 }
 

@@ -7,23 +7,36 @@ import { hashFile, sourceDigests } from '../local/sources.ts';
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 const isInstalled = packageRoot.includes('/node_modules/');
 
+export interface CodeFingerprint {
+  readonly code: string;
+  /** Whether a module or a template may read the vars of any host, in addition to those that its role is given. */
+  readonly readsHostVars: boolean;
+}
+
 /**
  * Hashes the code of a run: `program`, everything that it imports by path, transitively, and all files in the role
  * directories (templates). Other packages are not read. konverge itself is included, because two commits can have the
  * same version: its sources in a clone, or its bundle when installed.
  */
-export function fingerprintCode(program: string, roleDirectories: Iterable<string>): string {
+export function fingerprintCode(program: string, roleDirectories: Iterable<string>): CodeFingerprint {
   const digests = new Map<string, string>();
   addModule(program, digests);
   if (isInstalled) addFile(join(packageRoot, 'dist/built.cjs'), digests);
   const roleFiles = [...new Set(roleDirectories)].flatMap(listFiles);
   for (const file of roleFiles) if (!file.includes('/node_modules/') && !digests.has(file)) addFile(file, digests);
+  const readsHostVars = [...digests.keys(), ...roleFiles].some(mentionsHostVars);
   for (const [path, digest] of sourceDigests()) digests.set(`source ${path}`, digest);
   const hash = createHash('sha256');
   for (const [path, digest] of [...digests].toSorted(([a], [b]) => (a < b ? -1 : 1)))
     hash.update(`${path}\0${digest}\n`);
-  return hash.digest('hex');
+  return { code: hash.digest('hex'), readsHostVars };
 }
+
+/** The text is searched, because the offline validation does not reach the code after a role's first `read`. */
+const mentionsHostVars = (file: string): boolean =>
+  !file.startsWith(packageRoot) &&
+  /\.(?:[cm]?[jt]s|j2)$|\/templates\//.test(file) &&
+  /\bhost[vV]ars\b/.test(tryReadFile(file)?.toString() ?? '');
 
 /** Adds a module and its imports. Returns false if the file does not exist. */
 function addModule(path: string, digests: Map<string, string>): boolean {

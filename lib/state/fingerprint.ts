@@ -28,16 +28,23 @@ function canonicalize(value: unknown): unknown {
 /** The inputs that all roles of a run share. */
 export interface SharedInputs {
   readonly inventory: readonly HostView[];
-  /** The result of `fingerprintCode`. */
+  /** From `fingerprintCode`. */
   readonly code: string;
+  readonly readsHostVars?: boolean;
 }
 
 /**
  * Returns a function that fingerprints everything that determines a step's behaviour: its vars, the inventory (which
  * `/etc/hosts` and the etcd members derive from), the code and konverge's version.
  */
-export function createStepFingerprinter(salt: string, { inventory, code }: SharedInputs): (step: HostStep) => string {
+export function createStepFingerprinter(salt: string, inputs: SharedInputs): (step: HostStep) => string {
+  const { inventory, code, readsHostVars = false } = inputs;
   const hosts = inventory.map(({ name, address, groups, state }) => ({ name, address, groups, state }));
-  const shared = fingerprint(salt, { version: konvergeVersion, hosts, code });
+  const shared = fingerprint(salt, {
+    version: konvergeVersion,
+    hosts,
+    code,
+    ...(readsHostVars && { vars: inventory.map(({ vars }) => vars) }),
+  });
   return ({ prepared }) => fingerprint(salt, [shared, prepared.vars]);
 }

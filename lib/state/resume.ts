@@ -2,6 +2,7 @@ import { formatCount } from '../core/count.ts';
 import { badInput } from '../core/errors.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
+import { isBatchStep } from '../engine/batch-step.ts';
 import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
 import { createStepFingerprinter, type SharedInputs } from './fingerprint.ts';
 import type { CompletedRole, PastRun } from './journal.ts';
@@ -48,7 +49,8 @@ export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, 
         const hasChanged =
           previous !== undefined && (run.version !== konvergeVersion || previous.inputs !== entry.inputs);
         if (hasChanged && !firstChangedRoles.has(host.name)) firstChangedRoles.set(host.name, step.role);
-        if (previous === undefined || firstChangedRoles.has(host.name)) return [step];
+        // No fingerprint covers what another program reads, such as Ansible's roles, collections and lookups.
+        if (previous === undefined || firstChangedRoles.has(host.name) || isBatchStep(step.prepared)) return [step];
         completedRoles.push(entry);
         return [];
       });

@@ -211,3 +211,6 @@ function deepFrozen(value: Value): Value {
   if (Array.isArray(value) || value instanceof Map) for (const item of value.values()) deepFrozen(item);
   return frozen(value);
 }
+
+/** Whether a name that no var has stands for a function, such as `range`. */
+export const isFunctionName = (name: string): boolean => name === 'lookup' || Object.hasOwn(functions, name);

@@ -113,6 +113,7 @@ const eventSchema = z.discriminatedUnion('type', [
   taskSchema,
   summarySchema,
   roleSchema,
+  z.object({ type: z.literal('unknown-tags'), tags: texts }),
   z.object({ type: z.literal('role-problem'), message: z.string() }),
 ]);
 export type AnsibleEvent = z.infer<typeof eventSchema>;

@@ -64,8 +64,12 @@ export interface HookSettings {
   readonly taskPrefix?: string;
   /** The hosts whose facts the summary has. */
   readonly reportsFacts?: readonly string[];
-  /** Describes these roles instead of running the playbook. */
-  readonly outline?: { readonly roles: readonly string[]; readonly withContents: boolean };
+  /** Describes these roles, and names those of `tags` that the playbook lacks, instead of running it. */
+  readonly outline?: {
+    readonly roles: readonly string[];
+    readonly withContents: boolean;
+    readonly tags?: readonly string[];
+  };
   /** Set if only some of the play's hosts run. */
   readonly batch?: {
     readonly hosts: readonly string[];

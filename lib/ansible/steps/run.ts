@@ -29,6 +29,7 @@ export function createAction({ target, watched }: Definition): BatchAction<Outco
   return {
     hasOwnPlays: target.hasOwnPlays,
     validate: (validation) => target.validate(validation),
+    ...(target.findUnknownTags && { findUnknownTags: target.findUnknownTags }),
     async run(batch) {
       const reporter = createReporter(batch, target);
       const outcome = await runAnsible(batch, target, reporter);

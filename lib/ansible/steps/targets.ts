@@ -7,6 +7,7 @@ import type { ProgramRun } from '../../engine/invocation.ts';
 import { parsePattern } from '../../select/patterns.ts';
 import type { Summary } from './events.ts';
 import { writeCommonInput, writeData } from './input.ts';
+import { readOutline } from './outline.ts';
 import { checkPortedTags } from './ported-tags.ts';
 import type { ProgramInput, Workspace } from './program.ts';
 import { checkUndeclaredFlags } from './typed-vars.ts';
@@ -17,6 +18,7 @@ export type Job = Omit<Batch, 'run'> & { readonly run: ProgramRun };
 export interface Target {
   readonly hasOwnPlays: boolean;
   validate(validation: Validation): Promise<void>;
+  readonly findUnknownTags?: (tags: readonly string[], validation: Validation) => Promise<readonly string[]>;
   writeInput(workspace: Workspace, batch: Job): ProgramInput;
   /** Called when Ansible has run to its end. Returns notes. */
   finish(batch: Job, summary: Summary): readonly string[];
@@ -81,6 +83,12 @@ export const createPlaybookTarget = (playbook: string, without: readonly string[
     validation.inventory.source?.checkPlaybook?.(playbook);
     return checkPortedTags(playbook, without, validation);
   },
+  findUnknownTags: (tags, validation) =>
+    readOutline(playbook, validation, { without, outline: { roles: [], withContents: false, tags } }).then(
+      ({ unknownTags }) => unknownTags,
+      // The step reports why Ansible cannot load the playbook.
+      () => [],
+    ),
   writeInput(workspace, batch) {
     const { args, env } = writeCommonInput(workspace, batch);
     const requested = batch.invocation.selection.tags;

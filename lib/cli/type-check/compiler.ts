@@ -17,6 +17,8 @@ export interface Compilation {
   /** The entries of the option `types` that were not found. They may be the cause of the errors. */
   readonly missingTypes: readonly string[];
   readonly inputs: CheckInputs;
+  /** The project's own modules that the compiler has read. */
+  readonly modules: readonly string[];
 }
 
 /**
@@ -43,6 +45,7 @@ export async function compile(
     errors: result.errors,
     missingTypes: result.missingTypes,
     inputs: listInputs(config, result.files),
+    modules: result.files.filter((file) => /(?<!\.d)\.[cm]?ts$/.test(file) && !isDependency(file, config.folder)),
   };
 }
 

@@ -30,8 +30,11 @@ export async function checkTypes(start: string, modules: readonly string[]): Pro
     const { compile } = await import('./compiler.ts');
     const compilation = await compile(folder, config, [entry, ...others]);
     if (compilation.errors.length > 0) return describeErrors(compilation);
-    cache.recordPass(compilation.inputs, startedAt);
-    return [];
+
+    const { findDiscardedResources } = await import('./discarded.ts');
+    const discarded = await findDiscardedResources(compilation.modules);
+    if (discarded.length === 0) cache.recordPass(compilation.inputs, startedAt);
+    return discarded;
   } catch (error) {
     return notChecked(errorMessage(error).split('\n')[0] ?? '', 'check that npx tsc runs, or repeat npm install');
   }

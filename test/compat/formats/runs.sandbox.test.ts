@@ -161,7 +161,7 @@ test('two installed builds of one version count as different code', async () => 
   expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);
   write(
     'demo.ts',
-    `import { fingerprintCode } from './${installed}/lib/state/code-fingerprint.ts'; console.log(fingerprintCode('none', []));`,
+    `import { fingerprintCode } from './${installed}/lib/state/code-fingerprint.ts'; console.log(fingerprintCode('none', []).code);`,
   );
   const [first, second] = ['one', 'two'].map((build) => {
     write(`${installed}/dist/built.cjs`, build);

@@ -1,5 +1,6 @@
 import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
+import { inFaultScope } from '../../../lib/core/faults.ts';
 import { isSecret, redact, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import type { HostView } from '../../../lib/inventory/types.ts';
@@ -118,4 +119,15 @@ test.each([
 ])('%s is refused', async (call, message) => {
   const more = { 'group_vars/web': `v: "{{ ${call} }}"`, 'loop.j2': "{{ lookup('template', 'loop.j2') }}" };
   await expect(load(z.object({ v: z.unknown().optional() }), more)).rejects.toThrow(message);
+});
+
+test('a var that the inventory sets must be passed, also as undefined', async () => {
+  const { hosts } = await load(undefined, { 'host_vars/b': 'range: 1' });
+  const [folder, name, , target] = request(
+    '{{ port | default(1) }} {{ unset | default(2) }} {{ range(1) | list }}',
+    hosts[0],
+  );
+  const renderWith = (vars) => inFaultScope({}, () => renderTemplate(folder, name, jinja(vars), target));
+  expect(() => renderWith({})).toThrow('reads port, which the inventory sets');
+  expect([renderWith({ port: 80 }), renderWith({ port: undefined })]).toEqual(['80 2 [0]', '1 2 [0]']);
 });

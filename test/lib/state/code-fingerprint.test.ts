@@ -3,6 +3,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { fingerprintCode } from '../../../lib/state/code-fingerprint.ts';
+import { createStepFingerprinter } from '../../../lib/state/fingerprint.ts';
 
 let folder: string;
 const inProject = (path: string): string => join(folder, path);
@@ -10,7 +11,7 @@ const write = (path: string, text: string): void => {
   mkdirSync(dirname(inProject(path)), { recursive: true });
   writeFileSync(inProject(path), text);
 };
-const fingerprint = () => fingerprintCode(inProject('playbooks/own.ts'), [inProject('roles/a')]);
+const fingerprint = () => fingerprintCode(inProject('playbooks/own.ts'), [inProject('roles/a')]).code;
 
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'konverge-code-'));
@@ -69,7 +70,7 @@ it('editing a clone of konverge changes the fingerprint, including roles importe
   const clone: { fingerprintCode: typeof fingerprintCode } = await import(
     inProject('clone/lib/state/code-fingerprint.ts')
   );
-  const cloneFingerprint = (): string => clone.fingerprintCode(inProject('clone/playbooks/site.ts'), []);
+  const cloneFingerprint = (): string => clone.fingerprintCode(inProject('clone/playbooks/site.ts'), []).code;
   for (const path of ['clone/lib/a.ts', 'clone/roles/a/index.ts']) {
     const before = cloneFingerprint();
     write(path, '// edited');
@@ -81,4 +82,18 @@ it('adding a template changes the fingerprint', () => {
   const before = fingerprint();
   write('roles/a/templates/y.ejs', 'two');
   expect(fingerprint()).not.toBe(before);
+});
+
+it.each([
+  ['more/c/d.ts', 'hostVars(other, schema)', true],
+  ['roles/a/templates/peers.j2', '{{ hostvars.db1.port }}', true],
+  ['roles/a/README.md', 'hostvars', false],
+])("with %s, another host's vars are inputs of a step: %s", (path, text, isInput) => {
+  write(path, text);
+  const code = fingerprintCode(inProject('playbooks/own.ts'), [inProject('roles/a')]);
+  const withPort = (port) =>
+    createStepFingerprinter('salt', { ...code, inventory: [{ name: 'db1', vars: { port } }] })({
+      prepared: { vars: {} },
+    });
+  expect([withPort(1) !== withPort(1), withPort(1) !== withPort(2)]).toEqual([false, isInput]);
 });

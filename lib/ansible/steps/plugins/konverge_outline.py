@@ -1,7 +1,9 @@
-"""Describes how a loaded playbook uses some roles. ../outline.ts reads the result."""
+"""Describes how a loaded playbook uses some roles and tags. ../outline.ts reads the result."""
 
 import os
+import re
 
+from ansible import constants
 from ansible.module_utils.parsing.convert_bool import boolean
 
 from konverge_hooks import SETTINGS, list_names_of_role, list_role_names
@@ -12,6 +14,7 @@ Block = find("ansible.playbook.block", "Block")
 IncludeRole = find("ansible.playbook.role_include", "IncludeRole")
 Role = find("ansible.playbook.role", "Role")
 RoleInclude = find("ansible.playbook.role.include", "RoleInclude")
+TaskInclude = find("ansible.playbook.task_include", "TaskInclude")
 
 
 def list_tasks(entries):
@@ -154,3 +157,41 @@ def describe_role(name, playbook, settings):
         "tasksAfter": remaining - (position or 0),
         **(describe_contents(role, own_plays, playbook.get_plays(), other_tasks) if settings["outline"]["withContents"] else {}),
     }
+
+
+def read_yaml_files(folder):
+    for parent, children, names in os.walk(folder):
+        children[:] = [name for name in children if not name.startswith(".") and name != "node_modules"]
+        # A role is often a link. Links elsewhere could form a loop.
+        if os.path.basename(parent) == "roles":
+            links = [os.path.join(parent, name) for name in children if os.path.islink(os.path.join(parent, name))]
+            for link in links:
+                yield from read_yaml_files(os.path.join(link, "tasks"))
+        for path in (os.path.join(parent, name) for name in names if name.endswith((".yml", ".yaml"))):
+            if os.path.isfile(path) and os.access(path, os.R_OK):
+                with open(path, encoding="utf-8", errors="replace") as file:
+                    yield file.read()
+
+
+def find_unknown_tags(tags, playbook):
+    known, folders, has_includes = set(), {os.getcwd(), playbook._basedir}, False
+    for play in playbook.get_plays():
+        enter(play, playbook)
+        known.update(as_tags(play.tags))
+        folders.add(play._included_path or playbook._basedir)
+        for task in list_tasks(play.compile()):
+            # A plugin may tag each role with its name.
+            known.update(as_tags(task.tags), list_role_names(task))
+            has_includes = has_includes or isinstance(task, TaskInclude)
+            if task._role is not None:
+                folders.add(task._role.get_role_path())
+    if any("{{" in tag for tag in known):
+        return []
+
+    unknown = [tag for tag in tags if tag not in known]
+    if unknown and has_includes:
+        # Ansible loads an included file only when it gets there, so any file that has the word may have the tag.
+        for folder in folders.union(constants.DEFAULT_ROLES_PATH, constants.COLLECTIONS_PATHS):
+            for text in read_yaml_files(folder):
+                unknown = [tag for tag in unknown if not re.search(r"(?<![\w-])%s(?![\w-])" % re.escape(tag), text)]
+    return unknown

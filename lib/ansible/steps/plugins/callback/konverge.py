@@ -71,6 +71,8 @@ def print_outline(playbook):
     import konverge_outline
 
     settings = konverge_hooks.SETTINGS
+    if "tags" in settings["outline"]:
+        print_event(type="unknown-tags", tags=konverge_outline.find_unknown_tags(settings["outline"]["tags"], playbook))
     for name in settings["outline"]["roles"]:
         try:
             print_event(type="role", **konverge_outline.describe_role(name, playbook, settings))

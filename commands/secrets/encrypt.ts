@@ -1,4 +1,4 @@
-import { existsSync, lstatSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, realpathSync, rmSync } from 'node:fs';
 import { badInput } from '../../lib/core/errors.ts';
 import { composedSecret, reveal, type Secret, secret } from '../../lib/core/secret.ts';
 import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
@@ -65,7 +65,7 @@ async function encryptFile(file: string, recipients: readonly string[], context:
 
 /** Deletes `file` only if the user can get its current text back from `encrypted`. Returns what has happened. */
 async function removePlainFile(file: string, encrypted: string, { env }: SecretsContext): Promise<string> {
-  const { text } = await createDecryptor(env)(readFileSync(encrypted), 'file');
+  const { text } = await createDecryptor(env)(readVarsBytes(encrypted), 'file');
   const advice = `Delete the unencrypted ${file} before you commit`;
   if (text === undefined) return `You cannot decrypt it, so let one of its readers check it. ${advice}.`;
   if (reveal(text) !== decodeVarsFile(readVarsBytes(file), file))

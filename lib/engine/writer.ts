@@ -78,9 +78,7 @@ export function createWriter(
         ...(prelude === undefined ? {} : { prelude }),
       });
       const [result, ...rest] = await running.catch((error: unknown) => {
-        if (!(error instanceof KonvergeError)) throw error;
-        const { said } = error.details;
-        if (error.code !== 'ConnectionLost') throw said === undefined ? error : error.with({ said: hide(said) });
+        if (!(error instanceof KonvergeError) || error.code !== 'ConnectionLost') throw withMaskedOutput(error, hide);
         lost = { what: command, runsOnce, isUnresolved: error.details.touched !== undefined };
         throw connectionLost(`${error.message}; ${command} may have run`, { fix: lostCommandFix, ...error.details });
       });
@@ -120,6 +118,12 @@ const toRunOptions = (options: ScriptOptions, onLine: (line: string) => void): R
   ...(options.stdin === undefined ? {} : { stdin: toInput(options.stdin) }),
   ...(options.onStdout === undefined ? {} : { onStdout: options.onStdout }),
 });
+
+/** A timeout quotes the last lines of the output. */
+const withMaskedOutput = (error: unknown, hide: (output: string) => string): unknown =>
+  error instanceof KonvergeError && error.details.said !== undefined
+    ? error.with({ said: hide(error.details.said) })
+    : error;
 
 /** Resources quote stderr in their own errors. stdout is data, and stays as it is. */
 function withMaskedStderr(result: CommandResult, hide: (output: string) => string): CommandResult {

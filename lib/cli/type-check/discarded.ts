@@ -2,12 +2,12 @@
 
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import type { Node, SourceFile } from 'typescript/ast';
+import type * as Ast from 'typescript/ast';
 import { type Fault, fault } from '../../core/faults.ts';
 import { lineAt } from '../../core/text.ts';
 import * as resources from '../../resources/index.ts';
 
-type Syntax = typeof import('typescript/ast');
+type Syntax = typeof Ast;
 
 /** These exports only return a value. `acceptNotes` changes its argument. */
 const isFactory = (name: string): boolean =>
@@ -36,12 +36,12 @@ export async function findDiscardedResources(files: readonly string[]): Promise<
 }
 
 /** Returns the name of each such call, and the offset at which the name ends. */
-function listDiscardedCalls(source: SourceFile, syntax: Syntax): readonly { name: string; end: number }[] {
+function listDiscardedCalls(source: Ast.SourceFile, syntax: Syntax): readonly { name: string; end: number }[] {
   const factories = new Set<string>();
   const declared = new Set<string>();
   const calls: { name: string; end: number }[] = [];
 
-  const visit = (node: Node): undefined => {
+  const visit = (node: Ast.Node): undefined => {
     for (const name of listImportedFactories(node, syntax)) factories.add(name);
     const own = findDeclaredName(node, syntax);
     if (own !== undefined && syntax.isIdentifier(own)) declared.add(own.text);
@@ -55,7 +55,7 @@ function listDiscardedCalls(source: SourceFile, syntax: Syntax): readonly { name
   return calls.filter(({ name }) => factories.has(name) && !declared.has(name));
 }
 
-function listImportedFactories(node: Node, syntax: Syntax): readonly string[] {
+function listImportedFactories(node: Ast.Node, syntax: Syntax): readonly string[] {
   if (!syntax.isImportDeclaration(node)) return [];
   const { moduleSpecifier: from, importClause } = node;
   const bindings = importClause?.namedBindings;
@@ -66,7 +66,7 @@ function listImportedFactories(node: Node, syntax: Syntax): readonly string[] {
   );
 }
 
-const findDeclaredName = (node: Node, syntax: Syntax): Node | undefined =>
+const findDeclaredName = (node: Ast.Node, syntax: Syntax): Ast.Node | undefined =>
   syntax.isVariableDeclaration(node) ||
   syntax.isParameterDeclaration(node) ||
   syntax.isBindingElement(node) ||
@@ -74,7 +74,7 @@ const findDeclaredName = (node: Node, syntax: Syntax): Node | undefined =>
     ? node.name
     : undefined;
 
-function findDiscardedCallee(node: Node, syntax: Syntax): Node | undefined {
+function findDiscardedCallee(node: Ast.Node, syntax: Syntax): Ast.Node | undefined {
   if (!syntax.isExpressionStatement(node)) return undefined;
   const value = syntax.isAwaitExpression(node.expression) ? node.expression.expression : node.expression;
   if (syntax.isCallExpression(value)) return value.expression;

@@ -215,10 +215,10 @@ echo 'deb [trusted=yes] copy:/opt/repo ./' >/etc/apt/sources.list; apt-get updat
   test('a declared package that is named is protected, and so is a vital one', async () => {
     const box = await host('apt', 'rpc', 'sudo');
     expect(await run(box, [role('base', pkg('rpc:all')), role('app', pkgAbsent('rpc'))])).toEqual([
-      'Refused: pkgAbsent rpc removes rpc:all, which role base declares',
+      'Refused: pkgAbsent rpc removes rpc:all, which role base declares [declared-package-removed]',
     ]);
     expect(await run(box, [role('app', pkg('rival'))])).toEqual([
-      'Refused: installing rival removes sudo, which konverge needs to manage the host',
+      'Refused: installing rival removes sudo, which konverge needs to manage the host [vital-package-removed]',
     ]);
   });
 

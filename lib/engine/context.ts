@@ -31,7 +31,6 @@ import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import type { ProgramRun } from './invocation.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
-import type { PreparedPlay } from './prepare.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
 import type { RoleTurns, Turns } from './rollback/turns.ts';
@@ -71,7 +70,7 @@ export interface RunState extends ProgramRun {
   /** Absent while a plan is checked, and with `konverge/testing` unless it names a playbook. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly packages?: PackageDeclarations;
-  readonly plays?: readonly PreparedPlay[];
+  readonly plays?: readonly { stepsOn(host: HostView): readonly { readonly watches?: Watches }[] }[];
   readonly turns?: Turns;
   readonly startActivity?: StartActivity;
   readonly suggestProgramFix?: FixFinder | undefined;

@@ -4,7 +4,7 @@ import { addAbortListener, once } from 'node:events';
 import { join } from 'node:path';
 import { maxTimeoutMs } from '../core/async.ts';
 import { asKonvergeError } from '../core/errors.ts';
-import { addFaults, type FoundFault, takeFaults } from '../core/faults.ts';
+import { addFaults, listCollectedFaults } from '../core/faults.ts';
 import { currentRun, inNewRun, ownsProcess } from '../core/run.ts';
 import { interruptedByUser, type StopSource } from '../engine/interrupt.ts';
 import { findDefiningFile, recordUse } from '../play/unused-playbooks.ts';
@@ -72,7 +72,7 @@ export async function run<G extends string, V>(
   const definition = asPlaybookWithFlags(source);
   // A playbook without a known file is treated like a built-in one: only its inventory is type-checked.
   const program = findDefiningFile(source) ?? join(packageRoot, 'dist/playbooks/site.js');
-  const earlier = listEarlierFaults(source);
+  const earlier = ownsProcess() ? listCollectedFaults() : [];
   const end = await inNewRun(async () => {
     addFaults(earlier);
     const state = currentRun();
@@ -94,15 +94,6 @@ export async function run<G extends string, V>(
   await waitUnlessStopped(listener.end(), stopSource);
   listener.failure.throwIfAborted();
   return { ok: end.exitCode === 0, ...end, ...summarize(events) };
-}
-
-const earlierFaults = new WeakMap<object, readonly FoundFault[]>();
-
-/** Returns the faults that the program has made outside a run, as while it built the playbook. They concern each run of it. */
-function listEarlierFaults(source: object): readonly FoundFault[] {
-  const found = [...(earlierFaults.get(source) ?? []), ...(ownsProcess() ? takeFaults() : [])];
-  earlierFaults.set(source, found);
-  return found;
 }
 
 const isPartOfResult = (event: PlaybookEvent): boolean =>

@@ -32,6 +32,8 @@ export const fault = (id: string, details: Omit<Fault, 'id'>): Fault => ({ id, .
 
 /** Where the engine is working. It decides which acceptances apply, and which host a fault fails. */
 export interface FaultScope extends Pick<ErrorLocation, 'host' | 'role' | 'resource'> {
+  /** The host on which the role acts. It differs from `host` with `on`. */
+  readonly target?: string;
   /** The ids that the resource accepts. */
   readonly accepted?: readonly string[] | undefined;
   /** Set in a pass over a role whose results are discarded. */
@@ -47,7 +49,7 @@ interface FaultLog {
   isCollecting: boolean;
   /** The faults that will refuse the run, by their text. */
   readonly collected: Map<string, FoundFault>;
-  /** The faults despite which `--no-strict` has gone on, by their host and text. */
+  /** The faults despite which the run may have gone on, by their host and text. */
   readonly postponed: Map<string, FoundFault>;
 }
 
@@ -61,7 +63,10 @@ export const inFaultScope = <T>(scope: FaultScope, work: () => T): T =>
   scopes.run({ ...currentFaultScope(), ...scope }, work);
 
 export const isLifted = ({ fault: { id }, scope }: FoundFault): boolean =>
-  scope.isSpeculative === true || scope.accepted?.includes(id) === true || isAccepted(id, scope.host);
+  scope.isSpeculative === true ||
+  scope.accepted?.includes(id) === true ||
+  isAccepted(id, scope.host) ||
+  isAccepted(id, scope.target);
 
 export const describeFault = ({ at, message, fix }: Fault): string =>
   `${at === undefined ? '' : `${at}: `}${message}${fix === undefined ? '' : `; ${fix}`}`;
@@ -71,10 +76,13 @@ export function failsNow(found: Fault, scope: FaultScope = currentFaultScope()):
   if (isLifted({ fault: found, scope })) return false;
   if (currentRun().isStrict) return true;
 
-  const text = describeFault(found);
-  getLog().postponed.set(`${scope.host} ${text}`, { fault: found, scope });
-  warn(text, found.id);
+  postpone({ fault: found, scope });
+  warn(describeFault(found), found.id);
   return false;
+}
+
+function postpone(found: FoundFault): void {
+  getLog().postponed.set(`${found.scope.host} ${describeFault(found.fault)}`, found);
 }
 
 /** For a fault in the project's code or vars. @throws BadInput, unless it is lifted or faults are being collected */
@@ -84,8 +92,10 @@ export function reportFault(found: Fault): void {
   // While the playbook is imported, and in a command that runs none, the project's settings are not known.
   const isBeforeRun = currentRun().settings === undefined && scopes.getStore() === undefined;
   if (!log.isCollecting && !isBeforeRun) {
-    if (failsNow(found)) throw badInput(withNoteId(found.message, found.id), toDetails(found));
-    return;
+    if (!failsNow(found)) return;
+    // A role's `catch` is meant for the failures of its host, and must not hide this one.
+    postpone({ fault: found, scope });
+    throw badInput(withNoteId(found.message, found.id), toDetails(found));
   }
 
   const text = describeFault(found);
@@ -113,6 +123,9 @@ export function collectFaults(): void {
   getLog().isCollecting = true;
 }
 
+/** Outside a run, these are the faults that the program has made while it was imported. They concern each of its runs. */
+export const listCollectedFaults = (): readonly FoundFault[] => [...getLog().collected.values()];
+
 /** Collects the faults that were found before this run was created. */
 export function addFaults(faults: readonly FoundFault[]): void {
   for (const found of faults) getLog().collected.set(describeFault(found.fault), found);
@@ -129,3 +142,5 @@ export function takeFaults(): readonly FoundFault[] {
 
 /** One without a host concerns every host of the run. */
 export const listPostponedFaults = (): readonly FoundFault[] => [...getLog().postponed.values()];
+
+export const clearPostponedFaults = (): void => getLog().postponed.clear();

@@ -1,4 +1,5 @@
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
+import { type FaultScope, inFaultScope } from '../core/faults.ts';
 import { getOrAdd, omitUndefined } from '../core/objects.ts';
 import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
@@ -121,13 +122,16 @@ export function createEnsure(
     resources: readonly AnyResource[],
     ensure: HostHandle['ensure'],
   ) => Promise<readonly ProgramOutcome<unknown>[]>,
+  scope: FaultScope = {},
 ): HostHandle['ensure'] {
   function ensure<const Rs extends readonly Ensurable[]>(...items: Rs): Promise<Outcomes<Rs>>;
   function ensure(...items: readonly Ensurable[]): Promise<unknown> {
     const resources = listResources(items);
     reportPendingConversions();
-    for (const resource of resources) reportOwnFaults(resource);
-    const outcomes = handler(resources, ensure);
+    const outcomes = inFaultScope(scope, () => {
+      for (const resource of resources) reportOwnFaults(resource);
+      return handler(resources, ensure);
+    });
     const isFlat = resources.length === items.length && !items.some(isList);
     if (isFlat) return outcomes;
     const arranged = outcomes.then((flat) => arrangeOutcomes(items, [...flat]));
@@ -218,21 +222,24 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
   return {
     host: target.host,
     facts: target.facts,
-    ensure: createEnsure((resources, ensure) => {
-      const caller = captureCaller(ensure);
-      return calls.track({ kind: 'ensure', host, caller }, async () => {
-        try {
-          assertNoConflicts(resources);
-          checkHandlers(host, resources, caller);
-          run.packages?.record(target, role, resources);
-          return await ensureInOrder(call, resources);
-        } catch (thrown) {
-          const error = locate(thrown, caller);
-          failures.record(error);
-          throw error;
-        }
-      });
-    }),
+    ensure: createEnsure(
+      (resources, ensure) => {
+        const caller = captureCaller(ensure);
+        return calls.track({ kind: 'ensure', host, caller }, async () => {
+          try {
+            assertNoConflicts(resources);
+            checkHandlers(host, resources, caller);
+            run.packages?.record(target, role, resources);
+            return await ensureInOrder(call, resources);
+          } catch (thrown) {
+            const error = locate(thrown, caller);
+            failures.record(error);
+            throw error;
+          }
+        });
+      },
+      { target: host },
+    ),
     read: (probe) =>
       calls.track({ kind: 'read', host }, () =>
         read(probe.script)

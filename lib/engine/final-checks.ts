@@ -44,7 +44,7 @@ export async function runFinalChecks(run: CheckedRun, hosts: readonly string[]):
   failHosts(run, found.flat());
 }
 
-/** Fails the hosts on which `--no-strict` has gone on despite a fault. */
+/** Fails the hosts on which `--no-strict`, or a role's `catch`, has gone on despite a fault. */
 export function failForPostponedFaults(run: CheckedRun, hosts: readonly string[]): void {
   const found = listPostponedFaults().flatMap(({ fault, scope }) =>
     (scope.host === undefined ? hosts : [scope.host]).map((host) => ({ fault, scope: { ...scope, host } })),

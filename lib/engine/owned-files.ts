@@ -1,4 +1,4 @@
-import { fault, reportFault } from '../core/faults.ts';
+import { fault, inFaultScope, reportFault } from '../core/faults.ts';
 import type { HostView } from '../inventory/types.ts';
 
 interface OwningStep {
@@ -19,12 +19,11 @@ export function reportSharedFiles(
         owners.set(path, { role, digest });
         if (earlier === undefined || earlier.digest === digest) continue;
         const steps = earlier.role === role ? `two uses of role ${role}` : `the roles ${earlier.role} and ${role}`;
-        reportFault(
-          fault('role-used-twice', {
-            message: `${steps} write different contents to ${path} on one host, so the second erases the first`,
-            fix: 'combine their vars in one step, or give each its own name if the role has that var',
-          }),
-        );
+        const erased = fault('role-used-twice', {
+          message: `${steps} write different contents to ${path} on one host, so the second erases the first`,
+          fix: 'combine their vars in one step, or give each its own name if the role has that var',
+        });
+        inFaultScope({ host: host.name }, () => reportFault(erased));
       }
     }
   }

@@ -53,7 +53,10 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   return {
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
-      if (event.type === 'host-failed') unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);
+      if (event.type === 'host-failed') {
+        pendingRoles.get(event.host)?.unshift(...unconfirmed.filter(({ host }) => host === event.host));
+        unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);
+      }
       if (event.type !== 'role-end') return;
       currentRoles.delete(event.host);
       const pending = pendingRoles.get(event.host) ?? [];

@@ -1,6 +1,6 @@
 import { refusalOf } from '../cli/check-project.ts';
 import { readProjectSettings } from '../cli/project-settings.ts';
-import { failsNow, takeFaults } from '../core/faults.ts';
+import { clearPostponedFaults, failsNow, listCollectedFaults } from '../core/faults.ts';
 import { currentRun } from '../core/run.ts';
 
 /**
@@ -9,6 +9,7 @@ import { currentRun } from '../core/run.ts';
  */
 export function applyTestSettings(): void {
   currentRun().settings ??= readProjectSettings('.').settings;
-  const faults = takeFaults().flatMap(({ fault, scope }) => (failsNow(fault, scope) ? fault : []));
+  clearPostponedFaults();
+  const faults = listCollectedFaults().flatMap(({ fault, scope }) => (failsNow(fault, scope) ? fault : []));
   if (faults.length > 0) throw refusalOf(faults);
 }

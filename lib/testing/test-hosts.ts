@@ -1,5 +1,6 @@
 import type { KonvergeError } from '../core/errors.ts';
 import type { Emit } from '../engine/emit.ts';
+import { failForPostponedFaults } from '../engine/final-checks.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -113,6 +114,7 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
       };
       try {
         await runPlays(run, plays);
+        failForPostponedFaults(run, [on]);
         const undeclared = await run.declarations?.finish(await pool.open(on), errors.length === 0);
         for (const error of errors) throw error;
         return { ...thisRun.result, ...(undeclared && { undeclared }) };

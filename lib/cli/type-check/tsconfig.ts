@@ -21,7 +21,14 @@ export interface Tsconfig {
 /** For a project without a tsconfig.json. Like an empty one, it includes the sources below `folder`, which may declare types. */
 export function builtInConfig(folder: string): Tsconfig {
   const files = globSync('**/*.{ts,mts,cts}', { cwd: folder, exclude: ['**/node_modules'] });
-  return { folder, options: {}, pathsFolder: folder, files: files.map((file) => join(folder, file)), configFiles: [] };
+  // The default also has the types of a browser, some of which reject Node's.
+  return {
+    folder,
+    options: { lib: ['esnext'] },
+    pathsFolder: folder,
+    files: files.map((file) => join(folder, file)),
+    configFiles: [],
+  };
 }
 
 /**

@@ -96,6 +96,7 @@ test('an unknown setting leaves the others in force', async () => {
 test.each([
   [typo, 3],
   ['export const double = (n) => n * 2;\nexport const name: string = null;', 0],
+  ["export const upload = (body: Buffer) => fetch('http://localhost', { method: 'PUT', body });", 0],
   // Correct with `strict`. Without it, the union is not narrowed.
   [
     'export const f = (r: { ok: true } | { ok: false; error: string }) => (r.ok ? "" : r.error);\nexport const g = (n) => n;',

@@ -137,6 +137,36 @@ test('--resume repeats the role whose fault has failed the host', async () => {
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
 });
 
+test('--resume continues a run whose only failure was at its end', async () => {
+  const { runBook, repaired } = await createProject();
+  const book = bookOf(setting(repaired));
+  expect((await runBook(book)).code).toBe(2);
+  writeFileSync(repaired, '');
+  expect((await runBook(book, '--resume')).code).toBe(0);
+});
+
+test("a role's catch does not hide a fault of its own code", async () => {
+  const { runBook, other } = await createProject();
+  const catching = tasks('catching', async ({ ensure, read }) => {
+    await read({ script: sh`:`, parse: String });
+    try {
+      await ensure({ ...touch(other), faults: [ignored] });
+    } catch {}
+  });
+  const book = playbook('site', ({ all }) => [play('Test', all, [catching])]);
+  for (const args of [[], ['--check']])
+    expect(await runBook(book, ...args)).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
+});
+
+test('with on, the host that has the resource can accept its fault', async () => {
+  const { runBook, other } = await createProject(['web1', 'web2'], ['web2: setting-ignored']);
+  const delegating = tasks('delegating', async ({ on }) =>
+    (await on('web2')).ensure({ ...touch(other), faults: [ignored] }),
+  );
+  const book = playbook('site', ({ all }) => [play('Test', all, [delegating])]);
+  expect((await runBook(book, '--limit', 'web1')).code).toBe(0);
+});
+
 test.each([
   ['its declaration', (path: string) => ({ ...touch(path), faults: [ignored] }), 3],
   ['its state', (path: string) => ({ ...touch(path), refuse: () => refuseFault(ignored) }), 2],
@@ -157,11 +187,11 @@ test.each([
   }
 });
 
-test('run() refuses a fault that the program has made while it built the playbook, each time', async () => {
+test('run() refuses a fault that the program has made while it was imported, in each run', async () => {
   const project = await tempDir();
   const vars = groupVars(project, z.object({}));
   const inventory = defineInventory({ vars, hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });
   const book = bookOf(touch(String({})));
-  for (const _ of [1, 2])
-    expect(await run(book, { inventory, project, validate: true })).toMatchObject({ error: { id: 'object-as-text' } });
+  for (const each of [bookOf(), book, book])
+    expect(await run(each, { inventory, project, validate: true })).toMatchObject({ error: { id: 'object-as-text' } });
 });

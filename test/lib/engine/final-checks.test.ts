@@ -192,6 +192,6 @@ test('run() refuses a fault that the program has made while it was imported, in 
   const vars = groupVars(project, z.object({}));
   const inventory = defineInventory({ vars, hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });
   const book = bookOf(touch(String({})));
-  for (const each of [bookOf(), book, book])
+  for (const each of [bookOf([]), book, book])
     expect(await run(each, { inventory, project, validate: true })).toMatchObject({ error: { id: 'object-as-text' } });
 });

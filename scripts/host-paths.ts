@@ -115,6 +115,11 @@ export const hostPaths: readonly HostPaths[] = [
     content: 'The exit code of the last command, and the times of changes while `/var/lib/konverge` is not writable',
   },
   {
+    paths: ['/run/konverge.units'],
+    hosts: 'All',
+    content: 'The previous settings of units that have not been restarted for a change',
+  },
+  {
     paths: ['/run/konverge.lock.stdout', '/run/konverge.lock.stderr'],
     hosts: 'All',
     content: 'The output of the last `command`, `output` or `onChange` without secrets, until the run ends',

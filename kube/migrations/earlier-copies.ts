@@ -1,6 +1,7 @@
 // Up to 0.19, containerd and the kubelet kept their own copies of their previous files, which a killed run has left.
 
 import { command, lines, type Script, sh } from '../../lib/index.ts';
+import { stateName } from '../../lib/resources/rollback/pending.ts';
 import { saveScript } from '../../lib/resources/rollback/store.ts';
 
 interface EarlierCopies {
@@ -35,7 +36,7 @@ systemctl daemon-reload && { systemctl reset-failed ${unit}; systemctl restart $
   return lines(
     sh`(`,
     saveScript(
-      { id: unit, token: 'earlier', place: 'earlier', role: '' },
+      { name: stateName(unit), token: 'earlier', place: 'earlier', role: '' },
       { entries: [entry], next: entry, deadlineSeconds: undefined, expects: 'nothing' },
     ),
     sh`)`,

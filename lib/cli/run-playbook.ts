@@ -20,6 +20,7 @@ import type { Recap, RunEvent, Stop, Undeclared } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
 import { unreadableNoteId } from '../resources/records/store.ts';
+import { failedJobNoteId } from '../resources/schedule/job.ts';
 import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
@@ -297,7 +298,9 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
     failedHosts,
     emit,
     startActivity: waits.start,
-    probeCache: createProbeCache((host) => emit({ type: 'note', host, role: 'probes', ...timeoutNote })),
+    probeCache: createProbeCache((host) => {
+      if (flags.verbose) emit({ type: 'note', host, role: 'probes', ...timeoutNote });
+    }),
     history: new Map(),
     throwIfInterrupted: () => signal.throwIfAborted(),
     fail: (host, play, cause) => {
@@ -310,14 +313,16 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
   };
 }
 
+/** With an unreadable record, the run cannot tell what is left on the host. A failed job must not fail the run that repairs it. */
+const driftNoteIds: readonly string[] = [unreadableNoteId, failedJobNoteId];
+
 const listDriftNoteIds = ({ hooks }: PreparedRun): readonly string[] => [
-  unreadableNoteId,
+  ...driftNoteIds,
   ...(hooks.driftNoteIds ?? []),
 ];
 
-/** With an unreadable record, the run cannot tell what is left on the host. */
 const isDrift = (event: RunEvent): boolean =>
-  event.type === 'resource' ? showsDrift(event) : event.type === 'note' && event.id === unreadableNoteId;
+  event.type === 'resource' ? showsDrift(event) : event.type === 'note' && driftNoteIds.includes(event.id ?? '');
 
 function computeExitCode(
   recap: readonly Recap[],

@@ -14,7 +14,8 @@ import { groupBy, omitUndefined } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import { withNoteId } from '../core/warning.ts';
 import type { CommandResult } from '../resources/contract.ts';
-import { getFinalChecks, type PendingCheck } from '../resources/final-checks.ts';
+import { getFinalChecks, type PendingCheck, setFinalCheck } from '../resources/final-checks.ts';
+import { sh } from '../script/sh.ts';
 import { historyOf, type RunState } from './context.ts';
 import { declarationsOf } from './host-declarations.ts';
 
@@ -39,8 +40,14 @@ export function hasOpenFault(host: string, role: string): boolean {
  * Runs the pending checks of these hosts, and fails each host on which a fault remains. Such a host keeps its changes.
  * It never rejects. A host that has failed is left out, because its error is in the summary.
  */
-export async function runFinalChecks(run: CheckedRun, hosts: readonly string[]): Promise<void> {
-  const found = await Promise.all(hosts.map((host) => (run.failedHosts.has(host) ? [] : checkHost(run, host))));
+export async function runFinalChecks(
+  run: CheckedRun,
+  hosts: readonly string[],
+  isDue: (check: PendingCheck) => boolean = () => true,
+): Promise<void> {
+  const found = await Promise.all(
+    hosts.filter((host) => !run.failedHosts.has(host)).map((host) => checkHost(run, host, takeChecks(host, isDue))),
+  );
   failHosts(run, found.flat());
 }
 
@@ -52,9 +59,17 @@ export function failForPostponedFaults(run: CheckedRun, hosts: readonly string[]
   failHosts(run, found);
 }
 
-async function checkHost(run: CheckedRun, host: string): Promise<readonly FoundFault[]> {
-  const checks = [...(getFinalChecks().get(host)?.values() ?? [])];
-  getFinalChecks().delete(host);
+function takeChecks(host: string, isDue: (check: PendingCheck) => boolean): readonly PendingCheck[] {
+  const due = [...(getFinalChecks().get(host) ?? [])].filter(([, check]) => isDue(check));
+  for (const [subject] of due) setFinalCheck(host, subject, undefined);
+  return due.map(([, check]) => check);
+}
+
+async function checkHost(
+  run: CheckedRun,
+  host: string,
+  checks: readonly PendingCheck[],
+): Promise<readonly FoundFault[]> {
   if (checks.length === 0) return [];
 
   // `--check` has changed nothing, so the host would give the same answers.
@@ -77,12 +92,25 @@ async function checkHost(run: CheckedRun, host: string): Promise<readonly FoundF
 
 /** Returns no results if the host does not answer. */
 function ask(run: CheckedRun, host: string, checks: readonly PendingCheck[]): Promise<readonly CommandResult[]> {
-  const scripts = checks.map(({ script }) => script);
-  const running = run.pool.open(host).then(({ session }) => session.run(scripts, { repeatable: true }));
+  const pauseSeconds = currentRun().stop.signal.aborted ? 0 : secondsUntilDue(checks);
+  const pause = pauseSeconds > 0 ? [sh`sleep ${pauseSeconds}`] : [];
+  const scripts = [...pause, ...checks.map(({ script }) => script)];
+  const running = run.pool
+    .open(host)
+    .then(({ session }) => session.run(scripts, { repeatable: true }))
+    .then((results) => results.slice(pause.length));
+
+  const waitSeconds = pauseSeconds + Math.max(...checks.map(({ maxWaitSeconds = 0 }) => maxWaitSeconds));
   // Without an answer, a suspected fault would fail a host that may be repaired, so it gets the time of a probe.
-  const limit = checks.some(({ suspected }) => suspected !== undefined) ? [] : [AbortSignal.timeout(limitMs)];
+  const limit = checks.some(({ suspected }) => suspected !== undefined)
+    ? []
+    : [AbortSignal.timeout(limitMs + Math.ceil(waitSeconds) * 1000)];
   return abortable(running, AbortSignal.any([run.abandoned, ...limit])).catch(() => []);
 }
+
+/** Rounded to tenths. */
+const secondsUntilDue = (checks: readonly PendingCheck[]): number =>
+  Math.max(0, ...checks.map(({ notBefore = 0 }) => Math.ceil((notBefore - performance.now()) / 100) / 10));
 
 /** A check that has no result does not clear what was seen before. */
 function judge(check: PendingCheck, result: CommandResult | undefined): readonly Fault[] {

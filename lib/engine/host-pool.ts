@@ -109,7 +109,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
     const startedAt = performance.now();
     const session = await openSession(host, stopSignal);
     if (!options.check) await lockHost(session, host, holder.name, options);
-    routes.add(host);
+    routes.add(host, session);
     const connected = await withFacts(host, session, options, routes, () => factsByPool.delete(pool));
     if (options.needsSupportedSystem?.(host) === true) assertSupportedSystem(connected.facts);
     options.onConnected?.(host.name, performance.now() - startedAt);

@@ -1,14 +1,14 @@
 import type { LimitFunction } from 'p-limit';
 import pLimit from 'p-limit';
 import { abortable, yieldToEventLoop } from '../core/async.ts';
-import { asKonvergeError, type HostFinding, type KonvergeError, refused, refusedForFindings } from '../core/errors.ts';
+import { asKonvergeError, type KonvergeError, refused } from '../core/errors.ts';
 import { inFaultScope } from '../core/faults.ts';
-import { groupBy } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Stop } from '../report/events.ts';
 import { getFinalChecks } from '../resources/final-checks.ts';
 import { splitIntoBatches } from '../select/batches.ts';
+import { attributeError } from './attribution.ts';
 import { type BatchAction, type Completion, hasOwnPlays, type Invocation, isBatchStep } from './batch-step.ts';
 import { withSourceLocation } from './caller.ts';
 import { createLiveContext, forgetPrediction, type RunState } from './context.ts';
@@ -126,6 +126,9 @@ async function runLane(run: ScheduledRun, position: RunningPlay, lane: Lane): Pr
   const { play } = position;
   for (const [i, hosts] of lane.batches.entries()) {
     await runBatch(run, position, hosts, lane.limit);
+    const names = hosts.map(({ name }) => name);
+    if (lane.isSequential || play.options.serial !== undefined)
+      await runFinalChecks(run, names, ({ endsBatch }) => endsBatch === true);
     const stop = position.stop ?? findStopReason(play.options, position.hosts, { ...lane, hosts }, run.failedHosts);
     if (stop === undefined) continue;
     skipHosts(run, play, lane.batches.slice(i + 1).flat());
@@ -380,24 +383,4 @@ export function skipPlays(run: ScheduledRun, plays: readonly PreparedPlay[]): vo
 
 function skipHosts(run: ScheduledRun, play: PreparedPlay, hosts: readonly HostView[]): void {
   for (const host of hosts) run.skip(host.name, play.stepsOn(host).length);
-}
-
-// A role that checks the whole cluster from one host fails the hosts that have the faults.
-
-interface Attribution {
-  /** The error of the host that ran the role, if any finding remains for it. */
-  readonly own: KonvergeError | undefined;
-  readonly others: ReadonlyMap<string, KonvergeError>;
-}
-
-/** Splits an error by the hosts of its findings. A finding for which `canFail` is false stays with the role's host. */
-function attributeError(error: KonvergeError, canFail: (host: string) => boolean): Attribution {
-  const { findings, place = {} } = error.details;
-  if (findings === undefined) return { own: error, others: new Map() };
-  const moves = ({ host }: HostFinding): boolean => host !== undefined && canFail(host);
-  const remaining = findings.filter((finding) => !moves(finding));
-  const others = [...groupBy(findings.filter(moves), ({ host = '' }) => host)].map(
-    ([host, group]) => [host, refusedForFindings(group).at({ ...place, host })] as const,
-  );
-  return { own: remaining.length === 0 ? undefined : refusedForFindings(remaining).at(place), others: new Map(others) };
 }

@@ -12,7 +12,16 @@ export interface FinalCheck {
   judge(output: Buffer): readonly Fault[];
   /** The faults that the run has seen so far. They hold unless the script shows otherwise. */
   readonly suspected?: readonly Fault[];
+  /** The `performance.now()` before which it does not run. A host waits once, for the latest of its checks. */
+  readonly notBefore?: number;
+  /** How long the script itself may wait, if it sees a reason. */
+  readonly maxWaitSeconds?: number;
+  /** Set if it already runs at the end of the host's `serial` batch, so that the next batch is spared the change. */
+  readonly endsBatch?: boolean;
 }
+
+/** How long after its start a process is checked for a crash. */
+export const settleSeconds = 5;
 
 export interface PendingCheck extends FinalCheck {
   readonly scope: FaultScope;

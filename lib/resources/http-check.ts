@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import { badInput, type KonvergeError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { hasUrlCredentials } from '../core/url-credentials.ts';
@@ -14,6 +15,8 @@ export interface HttpCheckOptions {
   readonly status?: number | readonly number[];
   /** Text that the body must contain. */
   readonly contains?: string;
+  /** Connects to this IP address in place of the URL's host, which still selects the site and the certificate. */
+  readonly address?: string;
   /** Request headers. A Secret appears in no command line. */
   readonly headers?: Readonly<Record<string, string | Secret<string>>>;
   /** A file on the host with the certificates to trust. Default: those of the system. */
@@ -34,10 +37,10 @@ export interface HttpCheckOptions {
  * ```
  */
 export function httpCheck(url: string, options: HttpCheckOptions = {}): Resource<ConditionState> {
-  const { status = 200, headers = {}, seconds = 60 } = options;
+  const { status = 200, address, headers = {}, seconds = 60 } = options;
   const codes = typeof status === 'number' ? [status] : status;
   checkOptions(url, codes, { ...options, seconds });
-  const wait = waitFor(url, {
+  const wait = waitFor(address === undefined ? url : `${url} at ${address}`, {
     until: requestScript(url, codes, options),
     env: Object.fromEntries(Object.values(headers).map((value, i) => [`header_${i}`, value])),
     seconds,
@@ -54,13 +57,14 @@ export function httpCheck(url: string, options: HttpCheckOptions = {}): Resource
 }
 
 function requestScript(url: string, codes: readonly number[], options: HttpCheckOptions): Script {
-  const { contains, headers = {}, caFile, insecure = false } = options;
+  const { contains, address, headers = {}, caFile, insecure = false } = options;
   const isLoopback = /^(localhost|127(\.\d+){3}|\[::1\])$/.test(new URL(url).hostname);
   const flags = [
     ...(contains === undefined ? ['-o', '/dev/null'] : []),
     ...(caFile === undefined ? [] : ['--cacert', absolutePath(`httpCheck ${url}: caFile`, caFile)]),
     ...(insecure ? ['-k'] : []),
-    ...(isLoopback ? ['--noproxy', '*'] : []),
+    ...(address === undefined ? [] : ['--connect-to', `::${isIP(address) === 6 ? `[${address}]` : address}:`]),
+    ...(isLoopback || address !== undefined ? ['--noproxy', '*'] : []),
   ];
   // A custom probe that includes this script gets no secret variables, and must not send the request without them.
   const addHeaders = Object.keys(headers).map(
@@ -76,12 +80,18 @@ case " $expected " in *" $code "*) ;; *) echo "the status is $code, not $expecte
 case \${response%?"$code"} in *"$text"*) ;; *) printf 'the body does not contain: %s\n' "$text"; exit 1 ;; esac`;
 }
 
-function checkOptions(url: string, codes: readonly number[], { headers = {}, seconds }: HttpCheckOptions): void {
+function checkOptions(
+  url: string,
+  codes: readonly number[],
+  { address, headers = {}, seconds }: HttpCheckOptions,
+): void {
   const invalid = (what: string, fix: string): KonvergeError => badInput(`httpCheck: ${what}`, { fix });
   if (!/^https?:\/\/\S+$/.test(url) || !URL.canParse(url)) {
     throw invalid('the URL is not valid', 'use a full URL that starts with http:// or https://');
   }
   if (hasUrlCredentials(url)) throw invalid('the URL has credentials', 'send an Authorization header as a Secret');
+  if (address !== undefined && isIP(address) === 0)
+    throw invalid(`${address} is not an IP address`, "write one such as '127.0.0.1'; a port belongs in the URL");
   if (codes.length === 0 || !codes.every((code) => Number.isInteger(code) && code >= 100 && code <= 599)) {
     throw invalid(`[${codes.join(', ')}] is not a list of status codes`, 'use numbers from 100 to 599');
   }

@@ -37,8 +37,10 @@ await main(import.meta, site);`,
   return runNode([program, 'site', '--json'], folder);
 }
 
+const page = '<title>Shop</title>';
+
 const backend = (port: number, status: string) =>
-  `printf 'HTTP/1.0 ${status}\\r\\nContent-Length: 4\\r\\n\\r\\nshop' >/run/${port}.http
+  `printf 'HTTP/1.0 ${status}\\r\\nContent-Length: ${page.length}\\r\\n\\r\\n${page}' >/run/${port}.http
 systemd-run --quiet socat TCP-LISTEN:${port},fork,reuseaddr 'SYSTEM:read line; cat /run/${port}.http; cat >/dev/null'`;
 
 beforeAll(() => {
@@ -83,10 +85,10 @@ function expectRollback({ unit, config, deployGood }: Example, deployBad: Exampl
   const now = readTraces();
   expect(hosts.filter((_, i) => now[i] === traces[i])).toEqual([second?.host]);
   expect(onHosts(`cat ${config}`)).toEqual(contents);
-  expect(askHosts()).toEqual(['shop 200', 'shop 200']);
+  expect(askHosts()).toEqual([`${page} 200`, `${page} 200`]);
 
   onHosts(`systemctl restart ${unit}`);
-  expect(askHosts()).toEqual(['shop 200', 'shop 200']);
+  expect(askHosts()).toEqual([`${page} 200`, `${page} 200`]);
   expect(changed(expectSuccess(unit, deployGood()))).toEqual([]);
 }
 
@@ -110,6 +112,12 @@ describe("the README's role", () => {
   test.each([
     ['a taken port', 'listen', `listen ${ports.taken}; listen`, /rejected the reload.*; rolled back/],
     ['a typo', 'listen', 'lisen', /is invalid.*rolled back/],
+    [
+      'a name for which the default site answers',
+      'server_name ',
+      'server_name www.',
+      /waiting for: http.*; rolled back/,
+    ],
     ['a backend that answers 502', `${ports.backend}`, `${ports.badGateway}`, /waiting for: http.*; rolled back/],
   ])('%s is rolled back on the first host, and reaches no other', (_, from, to, cause) => {
     expect(onHosts("curl -s --noproxy '*' http://localhost/")[0]).toContain('Welcome to nginx');

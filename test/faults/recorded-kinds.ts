@@ -65,7 +65,7 @@ printf '[Timer]\\nOnCalendar=yearly\\n[Install]\\nWantedBy=timers.target\\n' >${
     exists: (name) => `systemctl is-active timer-${name}.timer`,
   },
   cronJob: {
-    create: `echo '@daily root true' >/etc/cron.d/job-old`,
+    create: `printf '#Ansible: job-old\\n@daily root true\\n' >/etc/cron.d/job-old`,
     declare: (name) => `cronJob('job-${name}', { schedule: '@daily', run: sh\`true\` })`,
     exists: (name) => `test -s /etc/cron.d/job-${name}`,
   },

@@ -80,7 +80,9 @@ export const samples = {
   ],
   helmReleaseAbsent: [['demo', release]],
   hostname: [['demo']],
-  httpCheck: [['https://example.test/', { contains: 'ok', headers: { Token: 'value' }, caFile: path }]],
+  httpCheck: [
+    ['https://example.test/', { contains: 'ok', address: '192.0.2.1', headers: { Token: 'value' }, caFile: path }],
+  ],
   image: [['example.test/demo:1', { namespace: 'demo' }]],
   ini: [[path, { section: 'main', values: { key: 'value', list: ['value'] }, bareKeys: ['flag'] }]],
   iniSectionAbsent: [[path, 'main', {}]],

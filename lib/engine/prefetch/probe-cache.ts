@@ -126,9 +126,8 @@ function internResult(script: Script, result: CommandResult | undefined): Comman
   return copy;
 }
 
-/** The note for `onTimeout`. The roles run anyway, because the time may only have been too short for all of them together. */
+/** What `--verbose` says for `onTimeout`. The roles run anyway, because the time may only have been too short for all of them together. */
 export const timeoutNote = {
-  id: 'probes-timed-out',
   text: 'reading the state of this host has timed out, so it is read again for each role alone; the progress lines name the probe that waits',
 } as const;
 

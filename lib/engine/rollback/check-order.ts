@@ -17,6 +17,10 @@ const checkBeforeHandler = (details: Omit<Fault, 'id'>): Fault => fault('check-b
 /** Other changes, such as those of a firewall or of authorized keys, take effect without a handler. */
 const writesFiles = (resource: AnyResource): boolean => restorablePaths(resource).length > 0;
 
+/** sshd reads these only when it starts or reloads. Keys, banners and the files of sudo and PAM are read at each login. */
+const isSshdConfig = (resource: AnyResource): boolean =>
+  restorablePaths(resource).some((path) => /^\/etc\/ssh\/sshd_config(?:\.d(?:\/[^/]+\.conf)?)?$/.test(path));
+
 const isLoginCheck = (resource: AnyResource): boolean => loginOf(resource) !== undefined;
 const isHttpCheck = (resource: AnyResource): boolean =>
   effectOf(resource) === 'wait' && /^https?:\/\//.test(resource.id);
@@ -46,8 +50,10 @@ export function createOrderCheck(): (resources: readonly AnyResource[]) => void 
     for (const entry of files.splice(0)) {
       // An `onChange` cannot be moved into the group, and often follows the deployment of static pages.
       const watcher = listWatchers(entry.file, handlers).find((each) => entry.hasLoginCheck || isRestorable(each));
-      if (watcher === undefined) files.push(entry);
-      else forResource(watcher, () => reportFault(describeOrder(entry, watcher)));
+      if (watcher !== undefined) forResource(watcher, () => reportFault(describeOrder(entry, watcher)));
+      else if (entry.hasLoginCheck && isSshdConfig(entry.file))
+        forResource(entry.file, () => reportFault(describeMissingHandler(entry.file)));
+      else files.push(entry);
     }
   };
 }
@@ -65,6 +71,12 @@ const describeOrder = ({ file, hasLoginCheck }: UnloadedFile, watcher: AnyResour
   checkBeforeHandler({
     message: `${hasLoginCheck ? 'loginCheck' : 'httpCheck'} cannot test ${resourceTitle(file)}, because ${resourceTitle(watcher)} loads it only after the check`,
     fix: 'put the `service` that loads the file into the same withRollback, between the file and the check',
+  });
+
+const describeMissingHandler = (file: AnyResource): Fault =>
+  checkBeforeHandler({
+    message: `loginCheck cannot test ${resourceTitle(file)}, because nothing makes sshd load it before the check`,
+    fix: "add service('ssh', { restartOn: [FILE] }) between the file and the check; the unit is sshd on the RHEL family",
   });
 
 /**

@@ -12,15 +12,19 @@ export interface RollbackScope {
   /** What a service of the group has loaded, although it is not in the group. */
   readonly kept: readonly string[];
   readonly hasEarlierChanges: boolean;
+  /** The id of a check that passed before the change, and fails after the rollback. */
+  readonly failingCheck?: string | undefined;
 }
 
 export function rolledBackError(error: KonvergeError, host: string, scope: RollbackScope): KonvergeError {
-  const { restored, kept, hasEarlierChanges } = scope;
+  const { restored, kept, hasEarlierChanges, failingCheck } = scope;
   const changes = [...restored, ...(hasEarlierChanges || restored.length === 0 ? [earlierChanges] : [])].join(', ');
   const exception = kept.length === 0 ? '' : `, but not ${kept.join(', ')}`;
   // The host has answered again.
   const code = isUnreachable(error, host) ? 'CommandFailed' : error.code;
-  return withOutcome(error, `rolled back ${changes}${exception}`, { code });
+  const damage =
+    failingCheck === undefined ? '' : `; a check that passed before the change still fails: ${failingCheck}`;
+  return withOutcome(error, `rolled back ${changes}${exception}${damage}`, { code });
 }
 
 export const failedRollbackError = (error: KonvergeError, output: string): KonvergeError =>

@@ -10,7 +10,13 @@ import { listFurtherPaths } from '../../resources/rollback/ownership.ts';
 import { settingsOf } from '../../resources/rollback/settings.ts';
 import type { Entry } from '../../resources/rollback/store.ts';
 import { undoOf } from '../../resources/rollback/undo.ts';
-import { findGroups, isRollbackMarker, pendingOf, shortSpelling } from '../../resources/rollback/with-rollback.ts';
+import {
+  findGroups,
+  isRollbackMarker,
+  listStateNames,
+  pendingOf,
+  shortSpelling,
+} from '../../resources/rollback/with-rollback.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import type { Script } from '../../script/sh.ts';
 import {
@@ -29,20 +35,21 @@ import { failedRollbackError, rolledBackError, unreachedError } from './errors.t
 import { chooseResponse, type Failure, judgeTrial } from './failure.ts';
 import type { NewLogin } from './new-login.ts';
 import { forgottenNote, overwrittenNote, pendingNote } from './notes.ts';
+import { findFailingCheck, selectPassingChecks } from './recheck.ts';
 import { type EarlierState, SavedState } from './saved-state.ts';
 import type { EndTurn, Turn } from './turns.ts';
 
 /** Sets `rollback` of each item within `withRollback`. Call it before the first apply, which replaces their states. */
 export function startRollbacks(call: EnsureCall): void {
-  /** Groups with the same service share it. */
+  /** Groups with the same service, or the same state of an earlier run, share it. */
   const earlierStates = new Map<string, EarlierState>();
 
   for (const { first, last } of findGroups(resourcesOf(call.items))) {
     const marker = call.items[last];
     if (marker === undefined) continue;
 
-    const name = shortSpelling(marker.resource.id);
-    const earlier = getOrAdd(earlierStates, name, () => ({ pending: pendingOf(marker.state) }));
+    const pending = pendingOf(marker.state);
+    const earlier = getOrAdd(earlierStates, pending?.name ?? shortSpelling(marker.resource.id), () => ({ pending }));
     const members = call.items.slice(first, last);
     const group = new Group(call, members, marker, earlier);
     for (const item of [...members, marker]) item.rollback = group;
@@ -69,6 +76,8 @@ class Group implements Rollback {
   readonly #members: readonly Item[];
   readonly #marker: Item;
   readonly #id: string;
+  /** The names that its saved state may have on the host. */
+  readonly #stateNames: readonly string[];
   /** Where the group is in the playbook. */
   readonly #position: string;
   readonly #login: NewLogin | undefined;
@@ -76,6 +85,8 @@ class Group implements Rollback {
   readonly #saved: SavedState;
   /** The resources whose apply has started, or would with `--check`. */
   readonly #applied = new Set<AnyResource>();
+  /** The checks that passed before the first change. */
+  #passingChecks: readonly Item[] = [];
   #hasChanged = false;
   #watchersChecked: Promise<void> | undefined;
   #endTurn: EndTurn | undefined;
@@ -86,6 +97,7 @@ class Group implements Rollback {
     this.#members = members;
     this.#marker = marker;
     this.#id = marker.resource.id;
+    this.#stateNames = [...listStateNames(this.#id), ...(earlier.pending ? [earlier.pending.name] : [])];
     this.#position = turns?.nextPosition() ?? '';
     this.#login = findLogin(members);
     this.#services = members
@@ -119,7 +131,7 @@ class Group implements Rollback {
     } catch (thrown) {
       this.#hasChanged ||= this.#members.some(hasFinishedApply);
       const failure = this.#describeFailure(item, asKonvergeError(thrown));
-      this.#call.context.turns?.reject(failure.host, this.#id);
+      this.#call.context.turns?.reject(failure.host, this.#stateNames);
       throw await this.#respondTo(failure).finally(() => this.#endTurn?.(judgeTrial(failure)));
     }
   }
@@ -128,6 +140,7 @@ class Group implements Rollback {
     if (!isChange(item)) return;
     const next = toEntry(item);
     const services = this.#applied.size === 0 ? this.#services : [];
+    if (this.#applied.size === 0) await this.#observeWorkingState();
     await this.#forgetFirstInstallation(services);
     await this.#saved.save([...services, next], next);
     this.#applied.add(item.resource);
@@ -146,6 +159,12 @@ class Group implements Rollback {
 
   guard(prelude: Script | undefined): Script {
     return this.#saved.guard(prelude);
+  }
+
+  async #observeWorkingState(): Promise<void> {
+    // What an interrupted run has left is not the state to which a rollback returns.
+    if (!this.#saved.hasEarlierChanges) this.#passingChecks = selectPassingChecks(this.#members);
+    if (this.#login !== undefined) await this.#call.context.logIn?.prepare?.();
   }
 
   async #predict(item: Item, converge: () => Promise<Outcome<unknown>>): Promise<Outcome<unknown>> {
@@ -242,7 +261,7 @@ class Group implements Rollback {
     const services = this.#members.filter(({ resource }) => this.#isService(resource)).map(toEntry);
     await this.#saved.discard(services.filter(({ undo }) => undo.isRunning));
 
-    if (!this.#saved.hasEarlierChanges) turns?.confirm(session.host, this.#id);
+    if (!this.#saved.hasEarlierChanges) turns?.confirm(session.host, this.#stateNames);
     this.#endTurn?.('passed');
   }
 
@@ -302,8 +321,9 @@ class Group implements Rollback {
 
     context.reportRollback?.(this.#id, result.status, restored);
     if (result.keptIn !== undefined) this.#note(overwrittenNote(this.#id, savedAt, result.keptIn));
-    return result.status === 'restored'
-      ? rolledBackError(error, context.session.host, { restored, kept, hasEarlierChanges })
-      : failedRollbackError(error, result.output);
+    if (result.status !== 'restored') return failedRollbackError(error, result.output);
+
+    const failingCheck = await findFailingCheck(this.#call, this.#passingChecks);
+    return rolledBackError(error, context.session.host, { restored, kept, hasEarlierChanges, failingCheck });
   }
 }

@@ -2,8 +2,8 @@
 // need no further one, so the trials of turns.ts alone would try the change on a healthy host.
 
 import { resolveWithin, yieldToEventLoop } from '../../core/async.ts';
-import { type PendingRollback, stateName } from '../../resources/rollback/pending.ts';
-import { listSpellings } from '../../resources/rollback/with-rollback.ts';
+import type { PendingRollback } from '../../resources/rollback/pending.ts';
+import { listStateNames } from '../../resources/rollback/with-rollback.ts';
 
 /** What the scheduler reports about one host in one play. */
 export interface HostProgress {
@@ -47,8 +47,6 @@ function toUnconfirmed(state: PendingRollback): Unconfirmed {
   const files = state.entries.filter(({ isApplied, service }) => isApplied && service === undefined);
   return { rank: rankOf(state), roles: files.flatMap(({ owner }) => owner?.role ?? []) };
 }
-
-const listStateNames = (group: string): readonly string[] => listSpellings(group).map(stateName);
 
 export class HostOrder {
   readonly #progress = new Map<string, Progress>();
@@ -147,16 +145,16 @@ export class HostOrder {
   }
 
   /** Reports that the host has no unconfirmed change of the group any more. */
-  confirm(host: string, group: string): void {
+  confirm(host: string, stateNames: readonly string[]): void {
     const states = this.#pending.get(host);
     if (states === undefined) return;
-    for (const name of listStateNames(group)) states.delete(name);
+    for (const name of stateNames) states.delete(name);
     this.notify();
   }
 
   /** Reports that a group has failed on the host. An unconfirmed change that is in effect may be the cause. */
-  reject(host: string, group: string): void {
-    for (const name of listStateNames(group)) {
+  reject(host: string, stateNames: readonly string[]): void {
+    for (const name of stateNames) {
       const change = this.#pending.get(host)?.get(name);
       if (change?.rank === ranks.inEffect) change.rank = ranks.failed;
     }

@@ -10,10 +10,13 @@ import {
   newBastionSettings,
   type Route,
   resolveRoute,
+  type Session,
 } from '../../connection/index.ts';
+import { abortable } from '../../core/async.ts';
 import { memoizeWeakly } from '../../core/memoize.ts';
 import { getOrAdd } from '../../core/objects.ts';
 import type { Host } from '../../inventory/types.ts';
+import { sh } from '../../script/sh.ts';
 
 /** One `loginCheck` of a host. */
 export interface LoginAttempt {
@@ -24,6 +27,7 @@ export interface LoginAttempt {
 
 interface ConnectedHost {
   readonly host: Host;
+  readonly session: Session | undefined;
   readonly checks: LoginAttempt[];
   /** Whether it has changed since the last renewal. */
   isOutdated: boolean;
@@ -33,6 +37,8 @@ interface ConnectedHost {
 
 /** A bastion may change all the while that the hosts behind it are checked. This stays below the limit of `ufw limit`. */
 const renewalLimit = { count: 3, ms: 30_000 };
+
+const answerMs = 5000;
 
 export class LoginRoutes {
   readonly #id = randomUUID();
@@ -46,9 +52,9 @@ export class LoginRoutes {
   }
 
   /** Call it once the run has logged in. */
-  add(host: Host): void {
+  add(host: Host, session?: Session): void {
     if (!host.local && host.container === undefined)
-      getOrAdd(this.#hosts, host.name, () => ({ host, checks: [], isOutdated: false, renewals: [] }));
+      getOrAdd(this.#hosts, host.name, () => ({ host, session, checks: [], isOutdated: false, renewals: [] }));
   }
 
   recordChange(name: string): void {
@@ -105,6 +111,16 @@ export class LoginRoutes {
       for (const bastion of bastions) if (!byRoute.has(key) && (await this.#is(host, bastion))) byRoute.set(key, other);
     }
     return [...byRoute.values()];
+  }
+
+  /** Whether the run's open connection to the host works. */
+  async answers(name: string): Promise<boolean> {
+    const running = this.#hosts.get(name)?.session?.run([sh`:`]);
+    if (running === undefined) return false;
+    return abortable(running, AbortSignal.timeout(answerMs)).then(
+      () => true,
+      () => false,
+    );
   }
 
   /** Closes the connections to bastions. */

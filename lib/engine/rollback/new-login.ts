@@ -21,12 +21,16 @@ export interface NewLogin extends LoginCheckOptions {
   readonly seconds: number;
 }
 
-/**
- * Returns a new session, which holds no lock. Until `isRolledBack` is true, later checks keep its port, and its user if the
- * host rejects the previous one.
- * @throws CommandFailed, Interrupted
- */
-export type LogIn = (login: NewLogin, isRolledBack?: () => boolean) => Promise<Session>;
+export interface LogIn {
+  /**
+   * Returns a new session, which holds no lock. Until `isRolledBack` is true, later checks keep its port, and its user if the
+   * host rejects the previous one.
+   * @throws CommandFailed, Interrupted
+   */
+  (login: NewLogin, isRolledBack?: () => boolean): Promise<Session>;
+  /** Call it before the change. It finds out which hosts behind this one are alive. */
+  prepare?(): Promise<void>;
+}
 
 type Connect = (host: Host, options: ConnectOptions) => Promise<Session>;
 
@@ -41,9 +45,21 @@ interface Check {
 
 const keepaliveSeconds = 10;
 
-export const createLogIn =
-  (host: Host, connect: Connect, shared: ConnectOptions = {}, routes = new LoginRoutes(shared)): LogIn =>
-  async ({ port, user, seconds }, isRolledBack = () => false) => {
+export function createLogIn(
+  host: Host,
+  connect: Connect,
+  shared: ConnectOptions = {},
+  routes = new LoginRoutes(shared),
+): LogIn {
+  /** The hosts behind this one that answered before the change. */
+  const alive = new Set<string>();
+
+  async function prepare(): Promise<void> {
+    alive.clear();
+    for (const { name } of await routes.listHostsBehind(host.name)) if (await routes.answers(name)) alive.add(name);
+  }
+
+  const logIn: LogIn = async ({ port, user, seconds }, isRolledBack = () => false) => {
     const limitSeconds = seconds * (host.timeoutMultiplier ?? 1);
     const timeout = AbortSignal.timeout(limitSeconds * 1000);
     const signal = AbortSignal.any([timeout, currentRun().stop.signal]);
@@ -73,8 +89,13 @@ export const createLogIn =
     attempt.hasPassed = true;
 
     try {
-      for (const other of await routes.listHostsBehind(host.name))
-        await checkHostBehind(check, other.name, async (isRouteNew) => (await logInTo(other, {}, isRouteNew)).close());
+      for (const other of await routes.listHostsBehind(host.name)) {
+        await checkHostBehind(check, {
+          name: other.name,
+          logIn: async (isRouteNew) => (await logInTo(other, {}, isRouteNew)).close(),
+          isAlive: async () => alive.has(other.name) || routes.answers(other.name),
+        });
+      }
       return session;
     } catch (error) {
       attempt.hasPassed = false;
@@ -82,6 +103,8 @@ export const createLogIn =
       throw error;
     }
   };
+  return Object.assign(logIn, { prepare });
+}
 
 /** A timeout or a rate limit says nothing about the user. */
 async function isRejectedLogin(login: Promise<Session>): Promise<boolean> {
@@ -93,12 +116,18 @@ async function isRejectedLogin(login: Promise<Session>): Promise<boolean> {
   }
 }
 
-/** A bastion must still lead to the hosts behind it. One that the earlier connection does not reach either is not its fault. */
-async function checkHostBehind(
-  check: Check,
-  name: string,
-  logIn: (isRouteNew: boolean) => Promise<void>,
-): Promise<void> {
+interface HostBehind {
+  readonly name: string;
+  readonly logIn: (isRouteNew: boolean) => Promise<void>;
+  /** Whether its open connection worked before the change, or does now. */
+  readonly isAlive: () => Promise<boolean>;
+}
+
+/**
+ * A bastion must still lead to the hosts behind it. One that is down, or rejects the login by itself, is not its fault. The
+ * earlier connection to the bastion cannot show that a host is down, because the bastion's firewall applies to it too.
+ */
+async function checkHostBehind(check: Check, { name, logIn, isAlive }: HostBehind): Promise<void> {
   const tryOnce = (isRouteNew: boolean): Promise<KonvergeError | undefined> =>
     logIn(isRouteNew).then(() => undefined, asKonvergeError);
 
@@ -106,7 +135,8 @@ async function checkHostBehind(
   if (error === undefined) return;
 
   const hasPassedBastions = error.details.place?.host === name;
-  if (hasPassedBastions && (await tryOnce(false)) !== undefined && !check.signal.aborted) return;
+  const control = hasPassedBastions ? await tryOnce(false) : undefined;
+  if (control !== undefined && !check.signal.aborted && (isLoginRejected(control) || !(await isAlive()))) return;
   await retry(check, () => logIn(true));
 }
 

@@ -25,7 +25,6 @@ import {
   saveScript,
 } from '../../resources/rollback/store.ts';
 import { markProtected } from '../../resources/rollback/undo.ts';
-import { listSpellings } from '../../resources/rollback/with-rollback.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { EnsureContext } from '../ensure-steps/call.ts';
 import { repeatAfterLoss } from '../ensure-steps/lost-command.ts';
@@ -57,7 +56,7 @@ const graceSeconds = 10;
 const overdueErrors: ExitCodeErrors = {
   [goneExitCode]: {
     message: 'no new login has confirmed the change in time',
-    fix: 'run again; if a change or the login is slow, raise `seconds` of loginCheck',
+    fix: 'correct the change if it has cut the connection; if it or the login is only slow, raise `seconds` of loginCheck',
   },
 };
 
@@ -69,6 +68,7 @@ const createToken = (): string =>
 
 export class SavedState {
   readonly #context: EnsureContext;
+  readonly #id: string;
   readonly #attempt: Attempt;
   readonly #login: NewLogin | undefined;
   readonly #identity: GroupIdentity;
@@ -82,10 +82,10 @@ export class SavedState {
   #isRolledBack = false;
 
   constructor(context: EnsureContext, { id, login, identity, earlier }: GroupSettings) {
-    const { pending } = earlier;
-    const spelling = pending && listSpellings(id).find((name) => stateName(name) === pending.name);
+    const name = earlier.pending?.name ?? stateName(id);
     this.#context = context;
-    this.#attempt = { id: spelling ?? id, token: createToken(), place: identity.place, role: identity.role };
+    this.#id = id;
+    this.#attempt = { name, token: createToken(), place: identity.place, role: identity.role };
     this.#login = login;
     this.#identity = identity;
     this.#earlier = earlier;
@@ -133,7 +133,7 @@ export class SavedState {
   /** Adds the entries, and renews the deadline. */
   async save(entries: readonly Entry[], next?: Entry): Promise<void> {
     const script = this.saveScript(entries, next);
-    const errors = { ...safePathErrors(next?.resource.id ?? this.#attempt.id), ...overdueErrors };
+    const errors = { ...safePathErrors(next?.resource.id ?? this.#id), ...overdueErrors };
     const options = { what: 'save the previous state for a rollback' };
 
     this.noteSaved(entries);
@@ -158,7 +158,7 @@ export class SavedState {
   }
 
   guard(prelude: Script | undefined): Script {
-    return lines(markProtected, this.#isWatched ? deadlineGuard(this.#attempt.id) : sh``, prelude ?? sh``);
+    return lines(markProtected, this.#isWatched ? deadlineGuard(this.#attempt) : sh``, prelude ?? sh``);
   }
 
   /** Does nothing unless there is a change that no login has confirmed. */

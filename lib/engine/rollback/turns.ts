@@ -31,9 +31,9 @@ export interface RoleTurns {
   /** Waits until the host may make the change. Always call the result. @throws Refused if a trial has failed */
   take(turn: Turn): Promise<EndTurn>;
   /** Reports that a host has no unconfirmed change of the group any more. */
-  confirm(host: string, group: string): void;
+  confirm(host: string, stateNames: readonly string[]): void;
   /** Reports that the group has failed on a host, also without a turn. */
-  reject(host: string, group: string): void;
+  reject(host: string, stateNames: readonly string[]): void;
   /** Ends the trials that have failed. If the role has caught the failure, the other hosts go on, and can catch it too. */
   finish(hasSucceeded: boolean): void;
 }
@@ -73,8 +73,8 @@ export function createTurns(order: HostOrder): Turns {
           else if (endTrial !== undefined) failedTrials.push(endTrial);
         };
       },
-      confirm: (target, group) => order.confirm(target, group),
-      reject: (target, group) => order.reject(target, group),
+      confirm: (target, names) => order.confirm(target, names),
+      reject: (target, names) => order.reject(target, names),
       finish: (hasSucceeded) => failedTrials.forEach((endTrial) => endTrial(hasSucceeded ? 'passed' : 'failed')),
     };
   }

@@ -82,3 +82,30 @@ remove_containers() {
   done
   return $status
 }
+
+# print_health SECONDS ID…
+# Prints the state of each container. If one may still recover, or has been restarted, it does so again after that time.
+print_health() {
+  local seconds="$1" states='' format='{{.Id}} {{.RestartCount}} {{json .State}}'
+  shift
+  states=$("$engine" container inspect --format "$format" "$@" 2>/dev/null)
+  printf '%s\n' "$states"
+  printf '%s\n' "$states" | grep -Eq '^[^ ]+ [1-9]|"Status":"(unhealthy|restarting)"' || return 0
+  sleep "$seconds"
+  "$engine" container inspect --format "$format" "$@" 2>/dev/null || :
+}
+
+# Prints `NAME PATH` for each single file that a running container mounts, and that has since been replaced by another content.
+# shellcheck disable=SC3013 # Every supported shell has -ef.
+list_replaced_mounts() {
+  local ids='' name='' pid='' source='' target=''
+  ids=$("$engine" ps --quiet --filter "label=com.docker.compose.project=$project") && [ "$ids" ] || return 0
+  # shellcheck disable=SC2016 # It is a Go template.
+  "$engine" container inspect --format '{{$c := .}}{{range .Mounts}}{{println $c.Name "|" $c.State.Pid "|" .Source "|" .Destination}}{{end}}' $ids |
+    sed 's/ | /|/g' | while IFS='|' read -r name pid source target; do
+    target=/proc/$pid/root$target
+    if [ ! -f "$source" ] || [ ! -f "$target" ] || [ "$source" -ef "$target" ]; then continue; fi
+    cmp -s "$source" "$target"
+    [ $? != 1 ] || printf '%s %s\n' "${name#/}" "$source"
+  done
+}

@@ -1,16 +1,18 @@
 import { posix } from 'node:path';
 import { badInput, commandFailed, type KonvergeError } from '../../core/errors.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isSecret, redact } from '../../core/secret.ts';
 import { sections } from '../../script/sections.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { CommandResult, Resource, Writer } from '../contract.ts';
+import type { CommandResult, Probe, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { withInputs } from '../files/claims.ts';
 import { absolutePath } from '../files/paths.ts';
+import { setFinalCheck } from '../final-checks.ts';
 import { toActAs } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
@@ -20,6 +22,7 @@ import { parseConfiguration } from './configuration.ts';
 import { parseContainers } from './containers.ts';
 import { assessDocker } from './docker.ts';
 import { parseFormerReceipt, printFormerInput } from './former-receipt.ts';
+import { healthCheck } from './health.ts';
 import { assessPodman, listWatchedFiles, preparationFor, selectToRemove, summarizeServices } from './podman.ts';
 import { parseReceipt, receiptInput } from './receipt.ts';
 import {
@@ -35,6 +38,7 @@ import {
   printNetworks,
   printReceipt,
   printRecordedFiles,
+  printReplacedMounts,
   rejectionScript,
   requireAnswer,
 } from './scripts.ts';
@@ -79,23 +83,7 @@ export function compose(name: string, options: ComposeOptions): Resource<Compose
   if (!Array.isArray(oneShot) || !oneShot.every((service) => typeof service === 'string' && /^[\w.-]+$/.test(service)))
     throw badInput(`compose ${name}: oneShot is not a list of service names`, { fix: "write oneShot: ['migrate']" });
   const project = { ...base, dir, files };
-  const scripts = {
-    project: sh`${requireUser(project)}
-${describeProject(project)}`,
-    receipt: printReceipt(project),
-    files: printRecordedFiles(project),
-  };
-  const all = { daemon: requireAnswer(project), ...scripts, former: printFormerInput(project) };
-  const probe = sections('compose', all, (output): ComposeState => {
-    const [rows = '', ...parts] = output('project').split(partSeparator);
-    const configuration = parseConfiguration(parts, { dir, files, env });
-    const containers = parseContainers(rows);
-    const recorded = { receipt: output('receipt'), hashes: output('files'), input: output('former') };
-    const receipt =
-      parseReceipt(recorded.receipt, recorded.hashes) ??
-      (configuration && parseFormerReceipt(recorded, configuration, containers));
-    return { configuration, containers, receipt };
-  });
+  const probe = projectProbe(project, env);
   const notes = (state: ComposeState): readonly string[] =>
     assess(state, oneShot)
       .unmanaged.filter(({ status }) => status === 'running')
@@ -107,7 +95,7 @@ ${describeProject(project)}`,
     ...kindWithTraits('compose', { subjects: [composeSubject(name, options)] }),
     id: name,
     needsRoot: () => toActAs(project.user),
-    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, notes, noteId }),
+    probe: withQuery({ kind: 'fixed', output: '' }, { ...probe, notes, noteId, faults }),
     diff: (state) => assess(state, oneShot).changes,
     async apply(host, state) {
       const { configuration } = state;
@@ -116,7 +104,11 @@ ${describeProject(project)}`,
         return;
       }
       const { stdout, stderr } = await up(host, project, { ...state, configuration }, oneShot);
-      const { stopped } = assess({ ...state, containers: parseContainers(stdout.toString()) }, oneShot);
+      const containers = parseContainers(stdout.toString());
+      const { stopped } = assess({ ...state, containers }, oneShot);
+      const check = healthCheck(project, state.containers, containers, oneShot);
+      if (check !== undefined && stopped.length === 0)
+        setFinalCheck(host.host, `compose ${containers.map(({ id }) => id).join()}`, check);
       if (stopped.length === 0) return;
       throw commandFailed(`${stopped.join(', ')} of the project ${name} did not start, or has already ended`, {
         said: redact(stderr.toString().trim()),
@@ -126,6 +118,29 @@ ${describeProject(project)}`,
     evidence: withInputs(evidenceOf({ dir, files, env }), [dir, ...files]),
     manages: { [`compose ${name}`]: 'running' },
   };
+}
+
+function projectProbe(project: ProjectWithFiles, env: Readonly<Record<string, string>>): Probe<ComposeState> {
+  const { dir, files } = project;
+  const scripts = {
+    daemon: requireAnswer(project),
+    project: sh`${requireUser(project)}
+${describeProject(project)}`,
+    receipt: printReceipt(project),
+    files: printRecordedFiles(project),
+    former: printFormerInput(project),
+    mounts: printReplacedMounts(project),
+  };
+  return sections('compose', scripts, (output): ComposeState => {
+    const [rows = '', ...parts] = output('project').split(partSeparator);
+    const configuration = parseConfiguration(parts, { dir, files, env });
+    const containers = parseContainers(rows);
+    const recorded = { receipt: output('receipt'), hashes: output('files'), input: output('former') };
+    const receipt =
+      parseReceipt(recorded.receipt, recorded.hashes) ??
+      (configuration && parseFormerReceipt(recorded, configuration, containers));
+    return { configuration, containers, receipt, replacedMounts: nonEmptyLines(output('mounts')) };
+  });
 }
 
 function assess(state: ComposeState, oneShot: readonly string[]): Assessment {
@@ -236,5 +251,14 @@ const composeErrors = ({ name, engine }: Project): ExitCodeErrors => ({
     fix: 'install the Compose plugin for Docker, or podman-compose for Podman',
   },
 });
+
+const faults = ({ replacedMounts = [] }: ComposeState): readonly Fault[] =>
+  replacedMounts.map((mount) => {
+    const [container, ...path] = mount.split(' ');
+    return fault('container-has-old-file', {
+      message: `${container} still has the previous ${path.join(' ')}, which it mounts as a single file`,
+      fix: 'restart the container, from now on with an `onChange` of that file; or mount its directory',
+    });
+  });
 
 const noteId = (): string => 'compose-unmanaged-container';

@@ -5,6 +5,7 @@ import { shellFile } from '../../script/shell-file.ts';
 import { rootStateDir, statePath } from '../../script/state-dir.ts';
 import { listingTimeout, timeoutExitCode } from '../../script/timeout.ts';
 import type { Execution } from '../exec-options.ts';
+import { stampPathOfKey } from '../handlers/watch.ts';
 
 export interface Project {
   readonly name: string;
@@ -72,6 +73,25 @@ export const printContainers = (project: Project): Script =>
 ${selectEngine(project, sh`exit 0`)}
 list_containers
 )`);
+
+/** See `print_health` in compose.sh. */
+export const printHealth = (project: Project, ids: readonly string[], seconds: number): Script =>
+  project.exec.readOnly(sh`${selectEngine(project, sh`exit 0`)}
+print_health ${seconds} ${ids}`);
+
+/** Prints `NAME PATH` for each container that still has a file which konverge has replaced. A package may replace others. */
+export const printReplacedMounts = (
+  project: ProjectWithFiles,
+): Script => sh`( ${project.exec.readOnly(sh`${selectEngine(project, sh`exit 0`)}
+list_replaced_mounts`)}
+) 2>/dev/null | while read -r name path; do
+  case $path in ${project.dir}/*) ;; *) ${hasFileStamp(sh`"$path"`)} || continue ;; esac
+  printf '%s %s\n' "$name" "$path"
+done`;
+
+/** The key is the `resourceKey` of a `file`. */
+const hasFileStamp = (path: Script): Script =>
+  sh`[ -e ${statePath(stampPathOfKey(''))}"$(printf 'file\000%s\000' ${path} | sha256sum | cut -c 1-32)" ]`;
 
 export const printNetworks = (project: Project): Script =>
   project.exec.readOnly(sh`(

@@ -8,6 +8,8 @@ export interface ComposeState {
   readonly configuration: Configuration | undefined;
   readonly containers: readonly Container[];
   readonly receipt: Receipt | undefined;
+  /** For each mounted file that has been replaced since its container started: the container's name, and the path. */
+  readonly replacedMounts?: readonly string[];
 }
 
 /** A project that Compose can read. */

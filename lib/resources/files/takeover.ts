@@ -98,6 +98,10 @@ function foreignFilesError(
 export const listFiles = (resource: AnyResource): readonly PathClaim[] =>
   [...claimsOf(resource).values()].filter(({ type }) => type === 'file');
 
+/** Exits 0 if the file is as its package installed it. */
+export const isPackageDefault = (path: string): Script => sh`( ${defineFunctions()}
+is_package_default ${path} "$(sha256sum <${path} | cut -c 1-64)" )`;
+
 /** The same test as `has_header` in takeover.sh. */
 export const hasHeader = (text: string): boolean => /^(?:.*\n){0,2}.*(?:Managed|Kept|Written) by konverge/.test(text);
 

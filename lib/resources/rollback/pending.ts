@@ -2,9 +2,9 @@
 
 import { posix } from 'node:path';
 import { isObject } from '../../core/objects.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
-import { statePath, statePaths } from '../../script/state-dir.ts';
+import { statePath } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
 import { backupRoot } from '../handlers/rollback.ts';
 import { readFields } from '../parse.ts';
@@ -42,20 +42,30 @@ export interface PendingRollback {
 
 const definePrintPending = shellFile(new URL('./pending.sh', import.meta.url));
 
-const probeOf = (dirs: Script): Probe<readonly PendingRollback[]> => ({
+export const allPendingProbe = (): Probe<readonly PendingRollback[]> => ({
   script: ownScript(sh`${definePrintPending()}
-print_pending ${dirs}`),
+print_pending ${statePath(backupRoot)}/group-*`),
   parse: (out) => parsePending(out.toString()),
 });
 
-export const allPendingProbe = (): Probe<readonly PendingRollback[]> => probeOf(sh`${statePath(backupRoot)}/group-*`);
-
-/** Reads the state of a group. `names` are its spellings, the preferred one first. */
-export function pendingProbe(names: readonly string[]): Probe<PendingRollback | undefined> {
-  const probe = probeOf(statePaths(names.map(rollbackDir)));
+/**
+ * Reads the state of a group. An edit of the group can change its name, so it also takes a state that has one of its files.
+ * @param names - of its state, the preferred one first
+ * @param fileKeys - the `ownerKey` of each of its resources that writes files
+ */
+export function pendingProbe(
+  names: readonly string[],
+  fileKeys: readonly string[],
+): Probe<PendingRollback | undefined> {
+  const probe = allPendingProbe();
+  const hasFile = ({ entries }: PendingRollback): boolean =>
+    entries.some(({ owner, isApplied }) => isApplied && owner !== undefined && fileKeys.includes(owner.key));
   return {
     script: probe.script,
-    parse: (out) => probe.parse(out)[0],
+    parse(out) {
+      const states = probe.parse(out);
+      return names.flatMap((name) => states.filter((state) => state.name === name))[0] ?? states.find(hasFile);
+    },
   };
 }
 

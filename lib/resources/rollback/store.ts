@@ -30,8 +30,8 @@ export const ownScript = (script: Script): Script => withQuery({ kind: 'rollback
 
 /** One execution of a group. */
 export interface Attempt {
-  /** Names the directory of the saved state. */
-  readonly id: string;
+  /** The name of the directory of the saved state. */
+  readonly name: string;
   /** Differs in each execution. It names its entries, and the directory for what its rollback overwrites. */
   readonly token: string;
   /** See `Owner`. */
@@ -46,7 +46,7 @@ const defineProgram = ({ token }: Attempt): Script =>
   lines(defineCopies(), defineRestore(), sh`attempt=${token} kept=${statePath(`${keptRoot}/${token}`)}`);
 
 const groupScript = (attempt: Attempt, ...steps: readonly Script[]): Script =>
-  ownScript(lines(defineProgram(attempt), sh`group=${statePath(rollbackDir(attempt.id))}`, ...steps));
+  ownScript(lines(defineProgram(attempt), sh`group=${statePath(`${backupRoot}/${attempt.name}`)}`, ...steps));
 
 const printKept = sh`[ ! -d "$kept" ] || printf 'kept=%s\n' "$kept"`;
 
@@ -154,8 +154,8 @@ const defineStep = (name: string, steps: readonly Script[]): Script =>
   lines(sh`${name}() {`, sh`failed=`, ...steps, sh`[ -z "$failed" ]`, sh`}`);
 
 /** Precedes each command of a change, which nothing would undo once the host has rolled back by itself. */
-export const deadlineGuard = (id: string): Script =>
-  sh`[ -e ${statePath(`${rollbackDir(id)}/deadline`)} ] || { echo 'no new login was confirmed in time' >&2; exit 125; }`;
+export const deadlineGuard = ({ name }: Attempt): Script =>
+  sh`[ -e ${statePath(`${backupRoot}/${name}/deadline`)} ] || { echo 'no new login was confirmed in time' >&2; exit 125; }`;
 
 /** Ends the watcher. The new login runs it, which proves that it has reached the same host with the same rights. */
 export const confirmScript = (attempt: Attempt): Script =>

@@ -3,9 +3,11 @@
 import { badInput } from '../../core/errors.ts';
 import { type AnyResource, type Ensurable, effectOf } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
+import { restorablePaths } from '../handlers/rollback.ts';
 import { traitsOf } from '../traits.ts';
 import { loginOf } from './login-check.ts';
-import { isPendingRollback, type PendingRollback, pendingProbe } from './pending.ts';
+import { isPendingRollback, type PendingRollback, pendingProbe, stateName } from './pending.ts';
+import { ownerKey } from './store.ts';
 import { isRestorable, nothingToUndo } from './undo.ts';
 
 /** The number of resources before the marker that belong to it. Test hosts replace each resource with a copy. */
@@ -35,7 +37,7 @@ export function withRollback<const Rs extends readonly Ensurable[]>(...items: Rs
   const marker: Marker = {
     kind: 'rollback',
     id,
-    probe: pendingProbe(listSpellings(id)),
+    probe: pendingProbe(listStateNames(id), resources.filter((each) => restorablePaths(each).length > 0).map(ownerKey)),
     diff: () => [],
     apply: () => Promise.resolve(),
     ...nothingToUndo,
@@ -62,6 +64,8 @@ export function listSpellings(id: string): readonly [string, ...string[]] {
   const [, unit, suffix, user = ''] = /^([^/ ]+?)(\.service)?( of \S+)?$/.exec(id) ?? [];
   return unit === undefined ? [id] : [id, `${unit}${suffix === undefined ? '.service' : ''}${user}`];
 }
+
+export const listStateNames = (id: string): readonly string[] => listSpellings(id).map(stateName);
 
 export const shortSpelling = (id: string): string => listSpellings(id).reduce((a, b) => (a.length <= b.length ? a : b));
 

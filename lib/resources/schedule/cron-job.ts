@@ -1,4 +1,5 @@
 import { badInput } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
@@ -7,7 +8,8 @@ import { execution, runWith } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
 import { withFindings } from '../findings.ts';
-import { withId } from '../note-ids.ts';
+import type { Remark } from '../note-ids.ts';
+import { unitSetting } from '../services/unit-name.ts';
 import { cronJobSubject } from '../subjects/subject.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
 import { existingTable, replacedTable } from './existing-table.ts';
@@ -78,16 +80,28 @@ if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
 /** Both Debian's cron and cronie write this file, also in the foreground. */
 const pidFile = '/run/crond.pid';
 
+/** An image that is being built has no init, and its cron starts with the container. */
 const printObstacles = (user: string): Script => sh`pid=; read -r pid <${pidFile}
-[ -d "/proc/\${pid:-none}" ] || echo stopped
+[ -d "/proc/\${pid:-none}" ] || systemctl is-active --quiet cron.service crond.service ||
+  if [ -d /run/systemd/system ] || [ -d /run/openrc ] || [ -e /run/initctl ]; then echo stopped; else echo no-init; fi
 [ "$(${getent('passwd', [user])})" ] || echo no-user`;
 
-const describeObstacles = (title: string, user: string, obstacles: readonly string[]): readonly string[] =>
-  obstacles.map((obstacle) =>
-    obstacle === 'stopped'
-      ? `${title} does not run, because cron is not running; start cron (Debian) or crond (RHEL) with service() before it`
-      : `${title} does not run, because the user ${user} does not exist; create it with user()`,
-  );
+function describeObstacle(title: string, user: string, obstacle: string): Remark {
+  if (obstacle === 'no-user') {
+    const message = `${title} does not run, because the user ${user} does not exist`;
+    return fault('cron-job-not-running', { message, fix: 'create it with user()' });
+  }
+
+  const message = `${title} does not run, because cron is not running`;
+  const fix = 'start cron (Debian) or crond (RHEL) with service()';
+  if (obstacle === 'no-init') return { id: 'cron-job-not-running', text: `${message}; ${fix}` };
+  return fault('cron-job-not-running', {
+    message,
+    fix,
+    isIntended: (declared) =>
+      ['cron', 'crond'].some((unit) => declared.valueOf(unitSetting(unit, 'running')) === 'false'),
+  });
+}
 
 /**
  * Writes /etc/cron.d/NAME with one job. A command that a crontab line cannot hold goes to /etc/konverge-cron/NAME.sh.
@@ -116,7 +130,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   ];
   const tableFile = file(tablePath(name), { content: `${rows.join('\n')}\n` });
   const probe = withFindings(tableFile.probe, printObstacles(user), (obstacles) =>
-    withId('cron-job-not-running', describeObstacles(title, user, obstacles)),
+    obstacles.map((obstacle) => describeObstacle(title, user, obstacle)),
   );
   const table = { resource: { ...tableFile, probe } };
   const label = scriptPath(name);

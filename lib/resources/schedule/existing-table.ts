@@ -1,14 +1,23 @@
 import { refused } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
+import { fault, refuseFault } from '../../core/faults.ts';
+import { lines, sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
 import type { Resource } from '../contract.ts';
 import { type TextState, textProbe } from '../files/edit.ts';
 import { baseName } from '../files/paths.ts';
+import { isPackageDefault } from '../files/takeover.ts';
 import { splitLines } from '../files/text-lines.ts';
-import { withFindings } from '../findings.ts';
+import { type Findings, findingsOf, withFindings } from '../findings.ts';
 import { withId } from '../note-ids.ts';
 import { isJob, withoutAnsibleJob } from './ansible-job.ts';
 import { jobHeader } from './job.ts';
+
+const textOf = ({ content }: TextState): string => content?.toString('latin1') ?? '';
+
+const isForeign = (table: string, ansibleName: string): boolean =>
+  table !== '' &&
+  !splitLines(table).some(({ body }) => body === jobHeader) &&
+  withoutAnsibleJob(table, ansibleName) === table;
 
 /**
  * Examines the file in /etc/cron.d that a job is about to replace or remove. A file that
@@ -16,7 +25,6 @@ import { jobHeader } from './job.ts';
  * is refused, because only that job is meant.
  */
 export function existingTable(path: string, ansibleName: string): Resource<TextState> {
-  const textOf = ({ content }: TextState): string => content?.toString('latin1') ?? '';
   return {
     kind: 'existingTable',
     id: path,
@@ -29,9 +37,7 @@ export function existingTable(path: string, ansibleName: string): Resource<TextS
       });
     },
     diff(state) {
-      const table = textOf(state);
-      const isOwn = splitLines(table).some(({ body }) => body === jobHeader);
-      if (table === '' || isOwn || withoutAnsibleJob(table, ansibleName) !== table) return [];
+      if (!isForeign(textOf(state), ansibleName)) return [];
       return [{ path: `discard the jobs in ${path}, which konverge did not write` }];
     },
     apply: () => Promise.resolve(),
@@ -41,22 +47,40 @@ export function existingTable(path: string, ansibleName: string): Resource<TextS
 /** Holds a copy of each file of another program that a job has replaced. */
 const copyDir = `${rootStateDir}/replaced-cron`;
 
-/** Like `existingTable`, but keeps a copy of a file whose jobs are discarded, and gives a note until that is deleted. */
-export function replacedTable(path: string, ansibleName: string): Resource<TextState> {
+/**
+ * Like `existingTable`, but refuses to discard jobs other than those of a package. It keeps a copy of the file, and gives
+ * a note until that is deleted.
+ */
+export function replacedTable(path: string, ansibleName: string): Resource<TextState & Findings> {
   const table = existingTable(path, ansibleName);
   const prefix = `${copyDir}/${baseName(path)}.`;
   const printCopies = sh`for copy in ${prefix}*; do [ ! -e "$copy" ] || echo "$copy"; done`;
+  const printOrigin = sh`first=; read -r first <${path} || [ "$first" ] || exit 0
+[ "$first" = ${jobHeader} ] || ! ${isPackageDefault(path)} || echo packaged`;
   return {
     ...table,
-    probe: withFindings(table.probe, printCopies, (copies) =>
+    probe: withFindings(table.probe, lines(printCopies, printOrigin), (findings) =>
       withId(
         'cron-jobs-replaced',
-        copies.map(
-          (copy) =>
-            `${path} had other jobs, which no longer run; move those that you need from ${copy}, then delete that copy`,
-        ),
+        findings
+          .filter((finding) => finding.startsWith(prefix))
+          .map(
+            (copy) =>
+              `${path} had other jobs, which no longer run; move those that you need from ${copy}, then delete that copy`,
+          ),
       ),
     ),
+    refuse(state) {
+      const hasJobs = splitLines(textOf(state)).some(({ body }) => isJob(body) && !body.startsWith('#'));
+      const isLost = hasJobs && isForeign(textOf(state), ansibleName) && !findingsOf(state).includes('packaged');
+      if (!isLost) return table.refuse?.(state);
+      return refuseFault(
+        fault('cron-jobs-replaced', {
+          message: `${path} has jobs that konverge did not write, and they would stop running`,
+          fix: `give the job another name, or accept cron-jobs-replaced; a copy is then kept in ${copyDir}`,
+        }),
+      );
+    },
     async apply(host) {
       const script = sh`mkdir -p ${copyDir} && chmod 700 ${copyDir} && sum=$(sha256sum <${path} | cut -c 1-8) &&
 cp ${path} ${prefix}"$sum" && sync -d ${prefix}"$sum"`;

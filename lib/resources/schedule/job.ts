@@ -23,6 +23,9 @@ export interface JobOptions {
 /** The first line of each file of a job. */
 export const jobHeader = '# Managed by konverge.';
 
+/** The note about a job whose last run has failed. `--check --exit-code` counts it as drift. */
+export const failedJobNoteId = 'timer-failed';
+
 /** cron(8) on Debian ignores files with other names. */
 export function checkJobName(kind: string, name: string): void {
   if (/^[A-Za-z0-9][\w-]{0,99}$/.test(name) && name !== 'undefined') return;

@@ -1,4 +1,5 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { getAtPath } from '../../core/objects.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { type Combined, combine } from '../combine.ts';
@@ -6,7 +7,7 @@ import type { AnyResource, Change, PriorChanges, Probe, Resource } from '../cont
 import { evidenceOf } from '../evidence.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { type Note, withId } from '../note-ids.ts';
+import { type Remark, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { precondition } from '../precondition.ts';
 import { withQuery } from '../query.ts';
@@ -15,7 +16,7 @@ import { unit } from '../services/unit.ts';
 import { unitDir } from '../services/unit-name.ts';
 import { timerSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { checkJob, checkJobName, checkRunnable, jobHeader } from './job.ts';
+import { checkJob, checkJobName, checkRunnable, failedJobNoteId, jobHeader } from './job.ts';
 import { linkPath, reschedule, stampPath } from './reschedule.ts';
 import { type TimerOptions, timerUnits } from './timer-units.ts';
 
@@ -82,23 +83,25 @@ const dueRun = (every: number): Change => ({
   isDetail: true,
 });
 
-function listNotes(name: string, findings: readonly string[], sub: string): readonly Note[] {
+function listNotes(name: string, findings: readonly string[], sub: string): readonly Remark[] {
   const overrides = findings.filter((finding) => finding.startsWith('/'));
   const failed = `the last run of the timer ${name} failed; read journalctl -u ${name}.service on the host, and repeat it with systemctl start ${name}.service`;
   return [
-    ...withId(
-      'timer-overridden',
-      overrides.map(
-        (path) => `${path} replaces the schedule or the command of the timer ${name}; remove it with absent()`,
-      ),
-    ),
+    ...overrides.map((path) => overriddenFault(name, path)),
     ...withId(
       'timer-elapsed',
       sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : [],
     ),
-    ...withId('timer-failed', findings.includes('ActiveState=failed') ? [failed] : []),
+    ...withId(failedJobNoteId, findings.includes('ActiveState=failed') ? [failed] : []),
   ];
 }
+
+const overriddenFault = (name: string, path: string): Fault =>
+  fault('timer-overridden', {
+    message: `${path} replaces the schedule or the command of the timer ${name}`,
+    fix: 'remove it with unitAbsent() and its dropIn, or declare it with unit()',
+    isIntended: (declared) => declared.has(`unit ${path.slice(unitDir.length + 1)}`) || declared.has(`file ${path}`),
+  });
 
 const printFailure = (name: string): Script =>
   sh`systemctl show -p ActiveState -- ${`${name}.service`} | grep -x ActiveState=failed`;

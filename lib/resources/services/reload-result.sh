@@ -23,12 +23,12 @@ observe_master() {
   # The workers of an earlier reload that is still in progress must not count for this one.
   until is_master_idle; do
     attempts=$((attempts - 1))
-    [ "$attempts" -gt 0 ] || { master='' && return; }
+    [ "$attempts" -gt 0 ] || break
     sleep 0.2
   done
 
   old_workers=$(list_workers) old_invocation=$(property InvocationID)
-  [ "$old_workers" ] || master=''
+  [ "$old_workers" ] || grep -qs '^nginx: master' "/proc/$master/cmdline" || master=''
   error_log=$(readlink "/proc/$master/fd/2")
   error_log_size=$(stat -c %s -- "$error_log" 2>/dev/null)
 }
@@ -53,12 +53,13 @@ is_master_idle() {
 }
 
 # await_reload SECONDS
-# Sets $rejection to `kept` if the daemon has kept its previous configuration, and to `exited` if it has exited. It stays
-# empty if the daemon has accepted the reload, or has not decided in time.
+# Sets $rejection to `kept` if the daemon has kept its previous configuration, to `exited` if it has exited, to `dead`
+# if its new workers have, and to `loading` if it has not decided in time. It stays empty if the daemon has accepted the reload.
 await_reload() {
   local attempts=$(($1 * 5)) idle=0
   rejection=''
-  while [ "$master" ] && [ "$attempts" -gt 0 ]; do
+  while [ "$master" ]; do
+    [ "$attempts" -gt 0 ] || { rejection=loading && return; }
     if [ ! -e "/proc/$master" ]; then
       # A unit without ExecReload= has been restarted.
       case $(property InvocationID) in '' | "$old_invocation") rejection=exited ;; esac
@@ -75,7 +76,12 @@ await_reload() {
     # Apache also sleeps while it resolves a name, and starts no worker while old ones fill its scoreboard.
     case $daemon in
       apache2 | httpd) [ "$idle" -lt 50 ] || return ;;
-      *) [ "$idle" -lt 5 ] || { rejection=kept && return; } ;;
+      *)
+        if [ "$idle" -ge 5 ]; then
+          if [ "$(list_workers)" ]; then rejection=kept; else rejection=dead; fi
+          return
+        fi
+        ;;
     esac
     attempts=$((attempts - 1))
     sleep 0.2

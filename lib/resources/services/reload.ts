@@ -6,7 +6,7 @@ import { scaledTimeout } from '../../script/timeout.ts';
 
 const defineReloadResult = shellFile(new URL('./reload-result.sh', import.meta.url));
 
-/** A daemon that is still loading after this time counts as reloaded. */
+/** A daemon that is still loading after this time fails the host, and its reload stays pending. */
 const loadSeconds = 120;
 
 interface ReloadOptions {
@@ -28,6 +28,8 @@ ${command} || { print_reload_errors; fail ${`${subject}failed to reload`}; }
 await_reload ${scaledTimeout(loadSeconds)}
 case $rejection in
   kept) rejection_text='has rejected the reload, and still has its previous configuration' ;;
+  dead) rejection_text='has no workers left after the reload, and answers no request' ;;
+  loading) fail ${`${subject}is still loading its configuration; if it needs more than ${loadSeconds} s, raise timeoutMultiplier`} ;;
   exited) rejection_text='has exited during the reload' ;;
 esac
 if [ "$rejection" ] && { ${isFatal}; }; then print_reload_errors; fail ${subject}"$rejection_text"; fi`;

@@ -1,4 +1,5 @@
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
+import { fault, refuseFault } from '../../core/faults.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
 import type { Writer } from '../contract.ts';
@@ -10,6 +11,7 @@ import { isProtected } from '../rollback/undo.ts';
 import { crashCheck } from './crash-check.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { reloadScript } from './reload.ts';
+import type { ServiceOptions } from './service-options.ts';
 import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
 import { unmask } from './unit.ts';
 import { journalCommand, printForeignConfigDir, selectUserManager } from './user-manager.ts';
@@ -47,11 +49,15 @@ export interface ServiceUpdate {
   /** The start record to write, if any. */
   readonly record: RecordContent | undefined;
   readonly verification: Verification | undefined;
-  /** False if the unit may exit right after starting, as the kubelet does before it is configured. */
-  readonly mustStayUp: boolean;
+  /** The option of `service`. */
+  readonly running: ServiceOptions['running'];
   readonly stayUpSeconds: number | undefined;
   readonly reloadCommand: Script;
 }
+
+/** Otherwise the unit may exit right after starting, as the kubelet does before it is configured. */
+const mustStayUp = ({ running, stayUpSeconds }: ServiceUpdate): boolean =>
+  running === true || stayUpSeconds !== undefined;
 
 /** The time limit of the script. Each second of `stayUpSeconds` adds itself and the time of a check. */
 const timeoutSeconds = 300;
@@ -70,7 +76,7 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
   const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const timeout = timeoutSeconds + 2 * (update.stayUpSeconds ?? 0);
   const result = await host.run(script, { okCodes, timeout, what: `systemctl: ${unit}` });
-  if (result.code === 0) return reportSuccess(host, update, stdoutUnlessLost(result).split('\n'));
+  if (result.code === 0) return judgeFindings(host, update, stdoutUnlessLost(result).split('\n'));
 
   if (result.code === oneshotExitCode) {
     throw commandFailed(`${unit} is a oneshot unit that ran successfully, but it does not stay active`, {
@@ -100,27 +106,68 @@ export async function applyService(host: Writer, update: ServiceUpdate): Promise
 }
 
 /** @param findings - the output of the script. The first word of each line says what it is. */
-function reportSuccess(host: Writer, { unit, user, state, plan }: ServiceUpdate, findings: readonly string[]): void {
+async function judgeFindings(host: Writer, update: ServiceUpdate, findings: readonly string[]): Promise<void> {
+  const { unit, user, state, plan, stayUpSeconds, running } = update;
   const warnings = findingsAfter('warning', findings).join('\n');
   if (warnings !== '')
     host.note?.(`the configuration of ${unit} is valid, but has warnings:\n${warnings}`, 'validate-warning');
 
   const [rejection, ...errors] = findingsAfter('rejection', findings);
-  if (rejection !== undefined) {
-    const cause = errors.length > 0 ? `:\n${errors.join('\n')}` : `; see ${journalCommand(unit, user)} on the host`;
-    host.note?.(`${unit} ${rejection}${cause}`, 'service-reload-rejected');
-  }
+  if (rejection !== undefined) await handleRejection(host, update, rejection, errors);
 
   // Only a service has a number of restarts.
-  const [restarts = ''] = findingsAfter('restarts', findings);
+  const [restarts = '', sub, watchdog = ''] = findingsAfter('restarts', findings)[0]?.split(' ') ?? [];
   const subject = startRecordPath(state.id || unit, user);
   if (plan.running === false) setFinalCheck(host.host, subject, undefined);
-  if (restarts !== '') setFinalCheck(host.host, subject, crashCheck(host, { unit, user, restarts: Number(restarts) }));
+  if (restarts === '') return;
+
+  const isNew = loadingAction(plan) === 'restart' && stayUpSeconds === undefined && sub !== 'exited';
+  const isOptional = running === 'any' && !mustStayUp(update);
+  const started = { unit, user, restarts: Number(restarts), isNew, watchdog, isOptional };
+  setFinalCheck(host.host, subject, crashCheck(host, started));
 }
 
+/** The start record keeps the reload pending. Only a service with `validate` has copies of its files. */
+async function handleRejection(
+  host: Writer,
+  { unit, user, plan, reloadCommand }: ServiceUpdate,
+  rejection: string,
+  errors: readonly string[],
+): Promise<void> {
+  const savedPaths = plan.validation?.savedPaths ?? [];
+  const said = errors.join('\n');
+  const log = errors.length > 0 ? 'the output' : `the journal (${journalCommand(unit, user)} on the host)`;
+  const describe = (outcome: string): KonvergeError | undefined =>
+    refuseFault(
+      fault('service-reload-rejected', {
+        message: `${unit} ${rejection}${outcome}`,
+        fix: `correct the error in ${log}, then run again`,
+      }),
+    )?.with({ said, touched: true });
+
+  const error = describe('');
+  if (error === undefined) {
+    if (savedPaths.length > 0) await host.run(discardBackups(savedPaths), { what: `keep the files of ${unit}` });
+    return;
+  }
+  if (savedPaths.length === 0) throw error;
+
+  // A daemon without workers needs the reload to get them back.
+  const script = lines(
+    user === undefined ? sh`` : selectUserManager(user),
+    restoreFiles(savedPaths),
+    sh`[ -z "$unrestored" ] || exit ${rollbackFailedExitCode}`,
+    sh`! systemctl is-active --quiet -- ${unit} || ${reloadCommand} || :`,
+  );
+  const { code } = await host.run(script, { okCodes: [0, rollbackFailedExitCode], what: `roll back ${unit}` });
+  throw describe(`; ${describeRestore(code === 0)}`) ?? error;
+}
+
+const describeRestore = (isComplete: boolean): string =>
+  isComplete ? 'its changed files were rolled back' : 'not all files could be rolled back';
+
 function validationError({ unit, plan }: ServiceUpdate, code: number, output: string): KonvergeError {
-  const outcome =
-    code === rolledBackExitCode ? 'its changed files were rolled back' : 'not all files could be rolled back';
+  const outcome = describeRestore(code === rolledBackExitCode);
   return commandFailed(`the configuration of ${unit} is invalid; the unit was left as it was, and ${outcome}`, {
     command: `validate ${unit}`,
     ran: plan.validation?.script.text ?? '',
@@ -140,15 +187,15 @@ if ! ( ${script}
   if [ -z "$unrestored" ]; then exit ${rolledBackExitCode}; fi
   exit ${rollbackFailedExitCode}
 fi
-warnings=$(grep -iwE 'warn|warning' "$log" | head -n 10)
-${discardBackups(savedPaths)}`;
+warnings=$(grep -iwE 'warn|warning' "$log" | head -n 10)`;
 
 function applyScript(update: ServiceUpdate): Script {
-  const { unit, user, plan, state, record, verification, mustStayUp, stayUpSeconds, reloadCommand } = update;
+  const { unit, user, plan, state, record, verification, stayUpSeconds, reloadCommand } = update;
   const { masked, enabled, running, pending, validation } = plan;
   const action = loadingAction(plan);
   const id = state.id || unit;
-  const isFatal = mustStayUp ? sh`${isProtected} || [ "$rejection" = exited ]` : isProtected;
+  const isFatal = mustStayUp(update) ? sh`${isProtected} || [ "$rejection" = exited ]` : isProtected;
+  const discardCopies = validation === undefined ? sh`` : discardBackups(validation.savedPaths);
   const checkConfigDirs = user === undefined ? sh`:` : sh`! ${printForeignConfigDir} >&3 || exit ${foreignDirExitCode}`;
 
   return lines(
@@ -160,6 +207,7 @@ function applyScript(update: ServiceUpdate): Script {
       ? sh`systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'`
       : sh``,
     validation === undefined ? sh`` : validationScript(validation),
+    action === 'reload' ? sh`` : discardCopies,
     running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
     enabled === false ? sh`{ ${disableScript(id)}; } || fail 'could not be disabled'` : sh``,
     masked === true ? sh`systemctl mask -- ${id} || fail 'could not be masked'` : sh``,
@@ -172,13 +220,19 @@ function applyScript(update: ServiceUpdate): Script {
     pending?.action === 'restart' ? startScript(unit, 'restart') : sh``,
     action === undefined ? sh`` : sh`first_restarts=$(property NRestarts)`,
     action === 'reload' ? reloadScript({ command: reloadCommand, isFatal }) : sh``,
+    action === 'reload' && validation !== undefined
+      ? lines(sh`if [ -z "$rejection" ]; then`, discardCopies, sh`fi`)
+      : sh``,
     record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
-    action !== undefined && mustStayUp ? stabilityCheck(unit, action === 'reload', stayUpSeconds) : sh``,
+    action !== undefined && mustStayUp(update) ? stabilityCheck(unit, action === 'reload', stayUpSeconds) : sh``,
     validation === undefined ? sh`` : sh`printf '%s\n' "$warnings" | sed -n 's/^./warning &/p' >&3`,
     action === 'reload' ? printRejection : sh``,
-    action === undefined ? sh`` : sh`[ "$rejection" = exited ] || echo "restarts $first_restarts" >&3`,
+    action === undefined ? sh`` : printStart,
   );
 }
+
+const printStart = sh`[ "$rejection" = exited ] ||
+  echo "restarts $first_restarts\${first_restarts:+ $(property SubState) $(property WatchdogUSec)}" >&3`;
 
 const printRejection = sh`[ -z "$rejection" ] || { echo "$rejection_text"; print_reload_errors; } | sed 's/^/rejection /' >&3`;
 

@@ -5,7 +5,7 @@ import type { Ensurable, Resource } from '../contract.ts';
 import type { ConditionState } from '../unless.ts';
 
 export interface ServiceOptions {
-  /** Starts the unit at boot. A unit that cannot be enabled (static, generated) gets a note, unless another unit starts it. */
+  /** Starts the unit at boot. A unit in /etc without [Install] is a fault, unless another unit starts it. */
   readonly enabled?: boolean;
   /** The default, `any`, neither starts nor stops the unit, but still restarts a running one if needed. */
   readonly running?: boolean | 'any';
@@ -13,11 +13,14 @@ export interface ServiceOptions {
   readonly masked?: boolean;
   /** Manages a unit of this user's systemd instance, and enables lingering so that it runs without a login. */
   readonly user?: string;
-  /** Restarts a running unit if this run, or an interrupted one, has changed one of these resources. */
+  /**
+   * Restarts a running unit if this run, or an interrupted one, has changed one of these resources. With `[]`, a changed
+   * unit file may wait for a restart by hand.
+   */
   readonly restartOn?: readonly Ensurable[];
   /**
-   * Like `restartOn`, for changes that only need a reload. If nginx, haproxy or Apache rejects it, that is a failure within
-   * `withRollback`, and a note elsewhere.
+   * Like `restartOn`, for changes that only need a reload. If nginx, haproxy or Apache rejects it, the host fails, and
+   * with `validate` it gets its previous files back.
    */
   readonly reloadOn?: readonly Ensurable[];
   /**
@@ -32,7 +35,7 @@ export interface ServiceOptions {
   readonly verify?: Resource<ConditionState>;
   /**
    * How long the unit must stay up after each start, restart and reload. If it does not, the host fails, and the next run
-   * repeats the action. By default, a unit with `running: true` is watched for up to one second.
+   * repeats the action. By default, the host fails at the end of the run if the unit has crashed by then, or within 5 s.
    */
   readonly stayUpSeconds?: number;
 }

@@ -8,6 +8,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
 import { readFields } from '../parse.ts';
+import { printRestartLoops } from './crash-check.ts';
 import { probeUserManager } from './user-manager.ts';
 
 /** The version of a resource that a unit has loaded. */
@@ -47,6 +48,14 @@ export interface ServiceState {
   readonly wantedBy?: readonly string[];
   /** The active sockets, timers and paths that start this unit, if the probe asked for them. */
   readonly triggers?: readonly string[];
+  /** Set if the unit file is the administrator's or a user's, and not a package's. */
+  readonly isLocal?: boolean;
+  /** Set if a socket, a timer, a path, D-Bus or the state of another unit starts it. */
+  readonly isStartedOnDemand?: boolean;
+  /** Set if its main process is a master of nginx that has no child. */
+  readonly hasNoWorkers?: boolean;
+  /** Set if it has failed, waits for a restart, or has crashed again while the probe watched it. */
+  readonly isCrashing?: boolean;
   readonly invocation: string;
   /** The start time of the running process, in microseconds since the epoch. */
   readonly started: number | undefined;
@@ -59,8 +68,11 @@ export interface ServiceState {
   readonly unstamped?: UnstampedPeriod | undefined;
 }
 
-const properties =
-  'Id,LoadState,ActiveState,SubState,UnitFileState,SourcePath,WantedBy,RequiredBy,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp';
+export const isUp = ({ active }: ServiceState): boolean => active === 'active' || active === 'reloading';
+
+const starters = ['TriggeredBy', 'BusName', 'BoundBy', 'UpheldBy', 'OnFailureOf', 'OnSuccessOf'];
+
+const properties = `Id,LoadState,ActiveState,SubState,UnitFileState,SourcePath,FragmentPath,WantedBy,RequiredBy,MainPID,NRestarts,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp,${starters.join()}`;
 
 export const startRecordDir = `${rootStateDir}/units`;
 
@@ -68,12 +80,13 @@ export function serviceProbe(
   unit: string,
   paths: readonly string[],
   user?: string,
-  readsTriggers = false,
+  running?: boolean | 'any',
 ): Probe<ServiceState> {
   const recordPath = startRecordPath(unit, user);
+  const readsTriggers = running === false;
   const toScript = (query: UnitQuery): Script => (user === undefined ? unitScript(query) : userUnitScript(query, user));
   return {
-    script: toScript({ unit, paths, recordPath, readsTriggers }),
+    script: toScript({ unit, paths, recordPath, readsTriggers, mustRun: running === true }),
     parse: (out) => parseServiceState(out.toString(), { recordPath, paths }),
   };
 }
@@ -93,6 +106,7 @@ interface UnitQuery {
   readonly unit: string;
   readonly paths: readonly string[];
   readonly readsTriggers?: boolean;
+  readonly mustRun?: boolean;
 }
 
 const unitScript = batchable<UnitQuery>(
@@ -119,20 +133,30 @@ function probeScript(
 ): Script {
   const recordPaths = queries.map(({ recordPath }) => recordPath);
   const readsTriggers = queries.some((query) => query.readsTriggers === true);
-  const show = (names: string): Script =>
-    sh`systemctl show --timestamp=us+utc -p ${names} -- ${queries.map(({ unit }) => unit)}`;
+  const running = queries.flatMap(({ unit, mustRun }) => (mustRun === true ? unit : []));
   return sh`
 export TZ=UTC
-${readsTriggers ? sh`shown=$(${show(`${properties},TriggeredBy`)}) && printf '%s\n' "$shown"` : show(properties)} || exit
+shown=$(systemctl show --timestamp=us+utc -p ${properties} -- ${queries.map(({ unit }) => unit)}) || exit
+printf '%s\n' "$shown"
 for path in ${locate(recordPaths)}; do
   record= loaded=
   if [ -f "$path" ]; then { IFS= read -r record; IFS= read -r loaded; } <"$path" || :; fi 2>/dev/null
   printf 'record=%s %s\n' "$record" "$loaded"
 done
 ${readsTriggers ? lines(extra, printActiveTriggers) : extra}
+${printIdleMasters}
+${running.length === 0 ? sh`` : printRestartLoops(running)}
 stat -c 'at %n=%y' ${locate([...new Set([...recordPaths, ...queries.flatMap(({ paths }) => paths)])])} 2>/dev/null
 exit 0`;
 }
+
+/** nginx does not replace a worker that has ended with a fatal error. The masters of haproxy and Apache exit then. */
+const printIdleMasters = sh`for word in $shown; do
+  case $word in MainPID=[1-9]*) pid=\${word#*=} name= ;; *) continue ;; esac
+  { read -r name <"/proc/$pid/comm"; } 2>/dev/null
+  case $name in nginx | openresty) ;; *) continue ;; esac
+  grep -qsx "PPid:.$pid" /proc/[0-9]*/status || ! grep -qs '^nginx: master' "/proc/$pid/cmdline" || echo "idle $pid=yes"
+done`;
 
 /** Most units have no trigger, and need no second call. */
 const printActiveTriggers = sh`case $shown in *TriggeredBy=[[:alnum:]]*)
@@ -174,6 +198,10 @@ export function parseServiceState(
     ...parseBootState(value),
     ...(wantedBy.length > 0 && { wantedBy }),
     ...(triggers.length > 0 && { triggers }),
+    ...(/^\/etc\/|\/\.config\//.test(value('FragmentPath')) && { isLocal: true }),
+    ...(starters.some((key) => value(key) !== '') && { isStartedOnDemand: true }),
+    ...(value(`idle ${value('MainPID')}`) === 'yes' && { hasNoWorkers: true }),
+    ...(isCrashing(value) && { isCrashing: true }),
     invocation: value('InvocationID'),
     started: parseMicroseconds(value('ExecMainStartTimestamp')) ?? parseMicroseconds(value('InactiveExitTimestamp')),
     ...(/:\d\d /.test(value('InactiveExitTimestamp')) && { isStartRounded: true }),
@@ -187,6 +215,13 @@ export function parseServiceState(
     ),
   };
 }
+
+/** Only a service has a number of restarts. When the host is asked again, a loop may be at another point. */
+const isCrashing = (value: (key: string) => string): boolean =>
+  value('NRestarts') !== '' &&
+  (value(`looping ${value('Id')}`) === 'yes' ||
+    value('SubState').startsWith('auto-restart') ||
+    value('ActiveState') === 'failed');
 
 /** systemd reports every /etc/init.d script as generated, although systemctl can enable and disable it. */
 function parseBootState(value: (key: string) => string): Pick<ServiceState, 'file' | 'generatedFrom' | 'isWanted'> {

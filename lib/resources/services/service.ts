@@ -4,7 +4,7 @@ import type { Change, PriorChanges, Probe, Resource, ResourceTraits, Watch } fro
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
 import { triggeredBy } from '../handlers/watch.ts';
 import { onlyRootCan, toActAs } from '../needs-root.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { type Note, notesFrom } from '../note-ids.ts';
 import { undoneBy } from '../rollback/undo.ts';
 import { withExistence } from '../subjects/existence.ts';
 import { serviceSubject } from '../subjects/subject.ts';
@@ -22,9 +22,12 @@ import {
 } from './pending-restart.ts';
 import { applyService, loadingAction, type ServicePlan, type ServiceUpdate } from './service-apply.ts';
 import { checkOptions, type ServiceOptions } from './service-options.ts';
-import { type ServiceState, serviceProbe, startRecordPath } from './service-probe.ts';
+import { isUp, type ServiceState, serviceProbe, startRecordPath } from './service-probe.ts';
+import { cannotBeEnabled, type DeclaredService, listRemarks } from './service-remarks.ts';
 import { undoService } from './service-undo.ts';
-import { withSshSocketNote } from './ssh-socket.ts';
+import { withSshSocketCheck } from './ssh-socket.ts';
+import { manualRestart } from './started-settings.ts';
+import { unitSetting } from './unit-name.ts';
 import { noManager, startUserManager } from './user-manager.ts';
 import { findUnverifiedAction, listMarkers, verifyService } from './verification.ts';
 
@@ -53,7 +56,7 @@ export function serviceWithReload(
   reloadCommand: Script,
 ): Resource<ServiceState> {
   checkOptions(unit, desired);
-  const { validate, verify, stayUpSeconds, user } = desired;
+  const { running, validate, verify, stayUpSeconds, user } = desired;
 
   const id = user === undefined ? unit : `${unit} of ${user}`;
   const restart = collectDependencies('restart', desired.restartOn, id);
@@ -65,7 +68,7 @@ export function serviceWithReload(
   const verification = (verify ?? stayUpSeconds) === undefined ? undefined : { unit, user, check: verify };
   const markers = verification ? listMarkers(verification) : [];
   const probedPaths = [...restart.paths, ...reload.paths, ...backupDirs, ...markers];
-  const settings = { unit, user, verification, stayUpSeconds, reloadCommand };
+  const settings = { unit, user, verification, stayUpSeconds, reloadCommand, running };
 
   const buildPlan = (state: ServiceState, prior: PriorChanges): ServicePlan => {
     const unverified = verification && findUnverifiedAction(verification, state);
@@ -76,7 +79,7 @@ export function serviceWithReload(
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
-    probe: withNotes(serviceProbe(unit, probedPaths, user, desired.running === false), id, desired, [restart, reload]),
+    probe: withNotes(serviceProbe(unit, probedPaths, user, running), { ...desired, id, unit }, [restart, reload]),
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]
@@ -92,15 +95,13 @@ export function serviceWithReload(
 
       const plan = buildPlan(state, prior);
       const record = planRecord(restart, reload, state, plan);
-      const mustStayUp = desired.running === true || stayUpSeconds !== undefined;
-
-      await applyService(host, { ...settings, plan, state, record, mustStayUp });
+      await applyService(host, { ...settings, plan, state, record });
       if (verification && loadingAction(plan) !== undefined) await verifyService(host, verification, prior);
     },
     watches: listWatches(dependencies, validate !== undefined),
     ...triggeredBy(dependencies.map(({ resource }) => resource)),
     manages: listSettings(id, desired),
-    ...managesUnit({ unit, user, isOptional: desired.running === 'any' || desired.running === false }),
+    ...managesUnit({ unit, user, isOptional: running === 'any' || running === false }),
     ...undoneBy((state: ServiceState) => ({
       ...undoService(unit, user, reload.items.length > 0 ? reloadCommand : undefined),
       isRunning: isUp(state),
@@ -119,17 +120,16 @@ const isInUse = (state: ServiceState): boolean =>
 
 function withNotes(
   probe: Probe<ServiceState>,
-  id: string,
-  desired: ServiceOptions,
+  declared: Omit<DeclaredService, 'hasHandlers'>,
   all: readonly Dependencies[],
 ): Probe<ServiceState> {
   const hasHandlers = all.some(({ items }) => items.length > 0);
   const notes = notesFrom((state: ServiceState) => [
-    ...describeNewerFiles(id, isUp(state) ? findNewerFiles(all, state) : []),
-    ...describeIneffective(id, state, desired, hasHandlers),
+    ...describeNewerFiles(declared.id, isUp(state) ? findNewerFiles(all, state) : []),
+    ...listRemarks({ ...declared, hasHandlers }, state),
   ]);
   // The id of a user's unit is never that of sshd.
-  return withSshSocketNote(id, { ...probe, ...notes });
+  return withSshSocketCheck(declared.id, { ...probe, ...notes });
 }
 
 function declareSubject(unit: string, { enabled, running, masked, user }: ServiceOptions): ResourceTraits {
@@ -191,88 +191,30 @@ const listWatches = (dependencies: Dependencies['items'], backup: boolean): read
     files === undefined || backup ? [{ resource, stamp: files === undefined, backup }] : [],
   );
 
-function listSettings(unit: string, { enabled, running, masked }: ServiceOptions): Readonly<Record<string, string>> {
+function listSettings(
+  unit: string,
+  { enabled, running, masked, restartOn }: ServiceOptions,
+): Readonly<Record<string, string>> {
   // A masked unit can be neither enabled nor started.
   const isUsed = enabled === true || running === true;
   const settings = Object.entries({ enabled, running, masked: masked ?? (isUsed ? false : undefined) }).filter(
     ([, value]) => typeof value === 'boolean',
   );
-  return Object.fromEntries(
-    settings.map(([key, value]) => [`unit ${unit.replace(/\.service$/, '')} ${key}`, `${value}`]),
-  );
+  return {
+    ...Object.fromEntries(settings.map(([key, value]) => [unitSetting(unit, key), `${value}`])),
+    ...(restartOn?.length === 0 && { [manualRestart(unit)]: 'true' }),
+  };
 }
 
 const isMasked = (state: ServiceState): boolean => state.load === 'masked' || state.file.startsWith('masked');
 /** The UnitFileState of a mask in /run, which lasts until the next boot. */
 const runtimeMask = 'masked-runtime';
-const isUp = (state: ServiceState): boolean => state.active === 'active' || state.active === 'reloading';
 
 function planMasked(state: ServiceState, desired: ServiceOptions): boolean | undefined {
   const shouldMask = desired.masked ?? (desired.enabled === true || desired.running === true ? false : isMasked(state));
   const isPersistent = desired.masked !== true || state.file !== runtimeMask;
   return shouldMask === isMasked(state) && isPersistent ? undefined : shouldMask;
 }
-
-/** The states that `systemctl enable` does not change, each with its cause and fix. They count as enabled to converge. */
-const cannotBeEnabled: ReadonlyMap<string, string> = new Map([
-  ['static', 'it has no [Install] section; add one with WantedBy=, or enable the timer or socket that starts it'],
-  ['indirect', 'its [Install] section has no WantedBy= for it; add one, or enable the unit that its Also= names'],
-  ['alias', 'it is an alias; use the name of the unit that it points to'],
-  ['generated', 'it is generated, and no unit wants it; change its source, such as noauto in /etc/fstab'],
-  ['transient', 'it is transient, and ends with this boot; write a unit file for it'],
-]);
-
-/** Returns a note for each option that does not have the effect that it suggests. */
-const describeIneffective = (
-  id: string,
-  state: ServiceState,
-  desired: ServiceOptions,
-  hasHandlers: boolean,
-): readonly Note[] => [
-  ...withId('service-not-enabled', desired.enabled === true ? describeIgnoredEnable(id, state) : []),
-  ...withId('service-started-by-other', describeStarters(id, state, desired)),
-  ...withId('service-masked-running', describeMaskedRunning(id, state, desired)),
-  ...withId('unit-missing', hasHandlers ? describeMissingUnit(id, state, desired) : []),
-];
-
-function describeIgnoredEnable(id: string, { file, isWanted }: ServiceState): readonly string[] {
-  const reason = isWanted === true && file !== 'transient' ? undefined : cannotBeEnabled.get(file);
-  return reason === undefined ? [] : [`enabled: true does not start ${id} at boot, because ${reason}`];
-}
-
-/** Names the units that start one which is meant to stay down. */
-function describeStarters(id: string, state: ServiceState, { enabled, running }: ServiceOptions): readonly string[] {
-  if (state.load !== 'loaded' || running === true) return [];
-  const triggers = running === false ? (state.triggers ?? []) : [];
-  const wantedBy = enabled === false ? (state.wantedBy ?? []) : [];
-  return [
-    ...triggers.map((name) => `${name} is active, and can start ${id} again; stop and disable it too`),
-    ...(wantedBy.length === 0
-      ? []
-      : [
-          `enabled: false does not keep ${wantedBy.join(', ')} from starting ${id}; if it must never run, set masked: true`,
-        ]),
-  ];
-}
-
-const describeMaskedRunning = (
-  id: string,
-  state: ServiceState,
-  { masked, running }: ServiceOptions,
-): readonly string[] =>
-  masked === true && running === undefined && isUp(state)
-    ? [`masked: true does not stop ${id}, which is still running; add running: false, or running: 'any' to leave it`]
-    : [];
-
-/** A service with only handlers would otherwise accept any name. */
-const describeMissingUnit = (
-  id: string,
-  { load }: ServiceState,
-  { enabled, running, masked }: ServiceOptions,
-): readonly string[] =>
-  load === 'not-found' && (enabled ?? running ?? masked) === undefined
-    ? [`there is no unit ${id} to restart or reload; correct the name, or set running: 'any' if it is optional`]
-    : [];
 
 const canBeDisabled: ReadonlySet<string> = new Set(['enabled', 'enabled-runtime', 'linked', 'linked-runtime']);
 

@@ -1,9 +1,10 @@
 // With socket activation, which is Ubuntu's default, systemd listens for sshd. Restarting sshd then moves no port.
 
+import { fault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { findingsAfter, withFindings } from '../findings.ts';
-import { type Note, withId } from '../note-ids.ts';
+import { type Remark, withId } from '../note-ids.ts';
 
 /** Ubuntu's generator copies the listeners of sshd_config to the socket at each daemon-reload. */
 const generator = '/usr/lib/systemd/system-generators/sshd-socket-generator';
@@ -15,19 +16,18 @@ systemctl show --value -p Listen ssh.socket | awk '{ print "socket", $1 }'
 ss -Hltn | awk '{ print "open", $4 }'
 [ ! -e ${generator} ] || echo generated`;
 
-/** Adds a note to the probe of sshd's unit if ssh.socket does not listen where sshd's configuration says. */
-export const withSshSocketNote = <State extends object>(unit: string, probe: Probe<State>): Probe<State> =>
+/** Makes the probe of sshd's unit check that ssh.socket listens where sshd's configuration says. */
+export const withSshSocketCheck = <State extends object>(unit: string, probe: Probe<State>): Probe<State> =>
   /^(?:sshd?(?:\.service)?|ssh\.socket)$/.test(unit) ? withFindings(probe, printListeners, describeListeners) : probe;
 
 const restartCommand = 'systemctl daemon-reload && systemctl stop ssh.service && systemctl restart ssh.socket';
 
-function describeListeners(findings: readonly string[]): readonly Note[] {
+function describeListeners(findings: readonly string[]): readonly Remark[] {
   const list = (word: string): readonly string[] => normalize(findingsAfter(word, findings));
   const open = list('open');
   const configured = list('configured').join(', ');
-  const actual = list('socket')
-    .filter((listener) => open.length === 0 || open.includes(listener))
-    .join(', ');
+  const listeners = list('socket').filter((listener) => open.length === 0 || open.includes(listener));
+  const actual = listeners.join(', ');
 
   // Without the generator, a port belongs in the socket's drop-in, and sshd's default says nothing.
   const isGenerated = findings.includes('generated');
@@ -35,9 +35,12 @@ function describeListeners(findings: readonly string[]): readonly Note[] {
 
   const preparation = isGenerated ? '' : 'set ListenStream= in a drop-in of ssh.socket, and ';
   const state = actual === '' ? 'has not opened its port' : `listens on ${actual}`;
-  return withId('sshd-socket-differs', [
-    `sshd is configured for ${configured}, but ssh.socket ${state}; ${preparation}run \`${restartCommand}\``,
-  ]);
+  const message = `sshd is configured for ${configured}, but ssh.socket ${state}`;
+  const fix = `${preparation}run \`${restartCommand}\``;
+  // A drop-in may add a further port on purpose.
+  return list('configured').every((listener) => listeners.includes(listener))
+    ? withId('sshd-socket-differs', [`${message}; ${fix}`])
+    : [fault('sshd-socket-differs', { message, fix })];
 }
 
 /** Gives the wildcard addresses of both IP families one spelling. */

@@ -25,6 +25,9 @@ export const unitFileName = (name: string, dropIn?: string): string =>
 
 export const unitPath = (name: string, dropIn?: string): string => `${unitDir}/${unitFileName(name, dropIn)}`;
 
+/** Names a setting of a unit for `manages`. */
+export const unitSetting = (unit: string, key: string): string => `unit ${unit.replace(/\.service$/, '')} ${key}`;
+
 /** The inverse of `unitPath`. Returns undefined for any other path. */
 export function parseUnitPath(
   path: string,

@@ -1,18 +1,24 @@
 import { badInput, commandFailed, refused } from '../../core/errors.ts';
+import { refuseFault } from '../../core/faults.ts';
+import { omitUndefined } from '../../core/objects.ts';
 import { isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import { warn } from '../../core/warning.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { secretInPublicFile } from '../files/privacy.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
+import { findingsAfter } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { type Note, notesFrom, withId } from '../note-ids.ts';
+import { notesFrom, type Remark } from '../note-ids.ts';
 import { readFields } from '../parse.ts';
-import { undoneBy } from '../rollback/undo.ts';
+import { type Undoable, undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
+import { describeMissingUnit } from './service-remarks.ts';
+import { defineStartedSettings, unrestartedFault } from './started-settings.ts';
+import { findIgnoredKeys, listUncommonKeys, printKnownKeys } from './unit-keys.ts';
 import { checkUnitName, isTemplate, unitFileName, unitPath } from './unit-name.ts';
 
 export interface UnitOptions {
@@ -30,6 +36,16 @@ export interface UnitState {
   readonly outdated: boolean;
   /** True if the unit file is a symlink to /dev/null or is empty (see `mask` in systemctl(1)). */
   readonly masked: boolean;
+  /** The name with which systemd has answered. */
+  readonly id?: string;
+  /** Set for a socket that is active. */
+  readonly isListening?: boolean;
+  /** Set for a socket whose listener a daemon-reload has closed, and that a restart can open. */
+  readonly isClosed?: boolean;
+  /** The running units that have older settings, each with the names of these. */
+  readonly unrestarted?: readonly string[];
+  /** The keys that systemd knows for this type of unit, if the file has another. */
+  readonly knownKeys?: readonly string[];
 }
 
 /**
@@ -60,80 +76,123 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
   const unmaskedFile = ({ file: current, masked }: UnitState): FileState =>
     masked && dropIn === undefined ? { type: 'absent' } : current;
   const isNew = ({ load }: UnitState): boolean => dropIn === undefined && load === 'not-found';
+  const keys = typeof content === 'string' ? listUncommonKeys(content) : [];
   return {
     ...kindWithTraits('unit', { paths: 'write', hasOneContent: true }),
     id: unitFileName(name, dropIn),
     ...(isSecret(content) && { faults: [{ ...secretInPublicFile(path, secretFix), at: findCurrentLine() }] }),
     needsRoot: onlyRootCan('write system units'),
     probe: {
-      ...unitProbe(name, unitFile),
+      ...unitProbe(name, unitFile, keys),
       // systemd also asks for a daemon-reload after someone else has touched the unit or added a drop-in.
       notifies: (state, prior) =>
         state.load !== 'loaded' || state.masked || unitFile.diff(state.file, prior).length > 0,
-      ...notesFrom((state: UnitState) => listNotes(name, dropIn, state)),
+      ...notesFrom((state: UnitState) => listRemarks(name, path, state)),
+    },
+    refuse({ knownKeys = [] }) {
+      const ignored = findIgnoredKeys(path, keys, knownKeys);
+      return ignored && refuseFault(ignored);
     },
     diff(state, prior) {
       const fileChanges = unitFile.diff(unmaskedFile(state), prior);
       if (state.masked) return [{ path: 'unmask' }, ...fileChanges];
-      return fileChanges.length > 0 ? fileChanges : reloadChanges(state, isNew(state));
+      if (fileChanges.length === 0) return reloadChanges(state, isNew(state));
+      return state.isListening === true ? [...fileChanges, reopening] : fileChanges;
     },
     async apply(host, state, prior) {
       if (state.masked) await host.run(unmask(name), { what: `systemctl unmask ${name}` });
+      const isChanged = unitFile.diff(unmaskedFile(state), prior).length > 0;
       await applyFile(host, unitFile, unmaskedFile(state), prior);
-      await loadUnit(host, name, path, isNew(state));
+      await loadUnit(host, { name, path, isNew: isNew(state), isChanged });
     },
     ...pickRestartTrigger(unitFile),
-    ...undoneWithReload,
+    ...(name.endsWith('.socket') ? undoneWithListener(name) : undoneWithReload),
   };
 }
+
+const reopening: Change = { path: 'open its new listener, if that changes', isDetail: true };
 
 /** systemd must load a unit file again once it has been restored. */
 export const undoneWithReload = undoneBy(() => ({ load: sh`systemctl daemon-reload` }));
 
-function listNotes(name: string, dropIn: string | undefined, { load }: UnitState): readonly Note[] {
-  const path = unitPath(name, dropIn);
+/** A socket that was active gets its previous listener back. */
+const undoneWithListener = (name: string): Undoable =>
+  undoneBy(() => ({
+    snapshot: sh`systemctl is-active -- ${name} || :`,
+    load: sh`${defineStartedSettings()}
+remember_settings ${name} && systemctl daemon-reload && reopen_socket ${name} || exit
+! grep -qx active "$saved/state" || ! systemctl is-failed --quiet -- ${name} || systemctl restart -- ${name}`,
+  }));
+
+function listRemarks(name: string, path: string, { load, id, unrestarted = [] }: UnitState): readonly Remark[] {
   // A name such as `user-.slice` stands for all units with that prefix.
-  const isMissing = load === 'not-found' && !name.includes('-.');
-  const missing = `${path} has no effect yet, because there is no unit ${name}; correct the name, or install its package first`;
-  const doubled = `dropIn gets the suffix .conf, so the file is ${path}; to rename it, leave the suffix out and add unitAbsent('${name}', { dropIn: '${dropIn}' })`;
-  return [
-    ...withId('unit-missing', isMissing ? [missing] : []),
-    ...withId('drop-in-suffix', dropIn?.endsWith('.conf') === true ? [doubled] : []),
-  ];
+  if (load !== 'not-found' || name.includes('-.')) return unrestarted.map(unrestartedFault);
+
+  const message = `${path} has no effect, because there is no unit ${name}`;
+  return [describeMissingUnit(id, message, 'correct the name, or install its package')];
 }
 
 /** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */
 const loadableName = (name: string): string => (isTemplate(name) ? name.replace('@', '@1') : name);
 
-function unitProbe(name: string, unitFile: Resource<FileState>): Probe<UnitState> {
+function unitProbe(name: string, unitFile: Resource<FileState>, keys: readonly string[]): Probe<UnitState> {
   const maskPaths = ['/etc', '/run'].map((dir) => `${dir}/systemd/system/${name}`);
   const loadStateScript = sh`
 for path in ${maskPaths}; do if [ -e "$path" ] && [ ! -s "$path" ]; then echo masked; fi; done
-systemctl show -p LoadState,NeedDaemonReload -- ${isTemplate(name) ? [loadableName(name), name.replace('@', '@*')] : name}`;
-  return probeWithFile(unitFile, loadStateScript, (state, lines) => ({
-    file: state,
-    load: readFields(lines, '=')('LoadState') ?? '',
-    outdated: lines.includes('NeedDaemonReload=yes'),
-    masked: lines.includes('masked'),
-  }));
+${printUnrestarted(name)}
+${printKnownKeys(name, keys)}
+systemctl show -p Id,LoadState,ActiveState,NeedDaemonReload -- ${isTemplate(name) ? [loadableName(name), name.replace('@', '@*')] : name}`;
+  return probeWithFile(unitFile, loadStateScript, (state, output) => {
+    const field = readFields(output, '=');
+    const unrestarted = findingsAfter('unrestarted', output);
+    return {
+      file: state,
+      load: field('LoadState') ?? '',
+      outdated: output.includes('NeedDaemonReload=yes'),
+      masked: output.includes('masked'),
+      ...omitUndefined({ id: field('Id'), knownKeys: findingsAfter('keys', output)[0]?.split(' ') }),
+      ...(name.endsWith('.socket') && field('ActiveState') === 'active' && { isListening: true }),
+      ...(findingsAfter('closed', output).length > 0 && { isClosed: true }),
+      ...(unrestarted.length > 0 && { unrestarted }),
+    };
+  });
 }
 
+/** Other types of unit have no process or listener of their own. */
+const withStartedSettings = (name: string, script: Script): Script =>
+  /\.(?:service|socket)$/.test(name) ? lines(defineStartedSettings(), script) : sh``;
+
+const printUnrestarted = (name: string): Script => withStartedSettings(name, sh`print_unrestarted ${name}`);
+
 /** Reports a daemon-reload that is pending after an interrupted run or a manual edit. */
-function reloadChanges({ load, outdated }: UnitState, isNew: boolean): readonly Change[] {
+function reloadChanges({ load, outdated, isClosed }: UnitState, isNew: boolean): readonly Change[] {
+  if (isClosed === true) return [{ path: 'open its new listener' }];
   if (isNew) return [{ path: 'reload systemd (unit is not loaded)' }];
   if (load === 'masked') return [{ path: 'reload systemd (unit is loaded as masked)' }];
   return outdated ? [{ path: 'reload systemd (loaded unit is outdated)' }] : [];
 }
 
+interface UnitToLoad {
+  readonly name: string;
+  readonly path: string;
+  readonly isNew: boolean;
+  /** Whether its file has just been written. */
+  readonly isChanged: boolean;
+}
+
 /** Loads the unit. systemd reads a new unit on first access, which avoids reloading all units and generators. */
-async function loadUnit(host: Writer, name: string, path: string, isNew: boolean): Promise<void> {
+async function loadUnit(host: Writer, { name, path, isNew, isChanged }: UnitToLoad): Promise<void> {
   const loadable = loadableName(name);
   const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${loadable})" = loaded ]` : sh`false`;
+  const before = isNew ? sh`` : withStartedSettings(name, isChanged ? sh`remember_settings ${name} || exit` : sh``);
+  const after = sh`reopen_socket ${name} && forget_unchanged ${name} || exit`;
   // systemd 247 colors its messages even in a pipe.
-  const script = sh`${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${loadable}; } || exit
+  const script = sh`${before}
+${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${loadable}; } || exit
+${before.text === '' ? sh`` : after}
 SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
   const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
-  // A misspelled setting such as `Usr=` does not keep a unit from loading. Only an apply asks, because that takes long.
+  // An invalid value, or a key of a newer systemd, does not keep a unit from loading. Only an apply asks, because that takes long.
   for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each)))
     warn(line, 'unit-setting-ignored');
   if (/^LoadState=masked$/m.test(output)) {

@@ -61,11 +61,15 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
     await host.sh(sh`useradd ada; mkdir -p /etc/cron.d; echo '@daily root other' >/etc/cron.d/job`);
     const job = k.cronJob('job', { schedule: '@daily', user: 'ada', run: sh`true` });
     const copy = '/var/lib/konverge/replaced-cron/job.';
+    // This host has no init, like an image that is being built.
+    expect(await host.notes(k.acceptNotes({ ...job }, 'cron-jobs-replaced'))).toEqual(notes('cron is not running'));
     expect(await host.notes(job)).toEqual(notes(copy, 'cron is not running'));
     expect(await host.sh(sh`cat ${copy}*; rm ${copy}*; echo 1 >/run/crond.pid`)).toBe('@daily root other');
     expect(await host.notes(job)).toEqual([]);
     await host.sh(sh`sed -i /^ada:/d /etc/passwd`);
-    expect(await host.notes(job)).toEqual(notes('the user ada does not exist'));
+    expect(job.probe.faults?.(await host.read(job.probe))).toMatchObject([
+      { id: 'cron-job-not-running', message: expect.stringContaining('the user ada does not exist') },
+    ]);
   });
 });
 

@@ -6,10 +6,12 @@ import { type HttpCheckOptions, httpCheck } from '../../../lib/resources/http-ch
 import { converge, localWriter, noPriorChanges, probeOn, shells } from '../../support/resource-harness.ts';
 import { badInput } from './machine.ts';
 
-/** Answers with the status in the path, and echoes the header `x-token`. */
+/** Answers with the status in the path, and echoes the headers `x-token` and `host`. */
 async function serve(): Promise<string> {
   const server = createServer(({ url = '', headers }, response) => {
-    response.writeHead(Number(url.slice(1, 4)), { location: '/200' }).end(`a [*] ${String(headers['x-token'])} 1`);
+    response
+      .writeHead(Number(url.slice(1, 4)), { location: '/200' })
+      .end(`a [*] ${String(headers['x-token'])} 1 for ${headers.host}`);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close());
@@ -20,6 +22,13 @@ async function serve(): Promise<string> {
 it.each(shells)('accepts the expected response under %s', async (shell) => {
   const options = { status: [200, 401], contains: "[*] it's $x", headers: { 'X-Token': "it's $x" }, insecure: true };
   expect(await converge(shell, httpCheck(`${await serve()}/401?a[]=1`, options))).toEqual([]);
+});
+
+it('requests a name at an address, without DNS or a proxy', async () => {
+  const url = `${await serve()}/200`.replace('127.0.0.1', 'shop.invalid');
+  const check = httpCheck(url, { address: '127.0.0.1', contains: `for ${new URL(url).host}`, seconds: 0 });
+  const env = { PATH: `${process.env['PATH']}`, http_proxy: 'http://127.0.0.1:1' };
+  expect(await converge('dash', check, { env })).toEqual([]);
 });
 
 it('sends a secret header from its probe and its wait, and not in a script', async () => {
@@ -50,6 +59,7 @@ it.each<[string, HttpCheckOptions]>([
   ['localhost', {}],
   ['file:///etc/passwd', {}],
   ['http://a:b@localhost', {}],
+  ['http://localhost', { address: '127.0.0.1:80' }],
   ['http://localhost', { status: [] }],
   ['http://localhost', { status: 20 }],
   ['http://localhost', { seconds: -1 }],

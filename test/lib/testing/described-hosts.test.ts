@@ -225,10 +225,10 @@ it.each(['ufw', 'firewalld'])('firewallEnabled runs on a host that gets %s', asy
   await expect(changed({}, k.firewallEnabled())).rejects.toThrow('not installed');
 });
 
-it('a drop-in keeps a name that ends in .conf, with a note', async () => {
+it('a drop-in keeps a name that ends in .conf', async () => {
   const dropIn = k.unit('app.service', { dropIn: 'x.conf', content: '[Unit]\n' });
   const { notes } = await fakeHosts({ hosts, state: { units: { app: {} } } }).run(ensuring(dropIn), 'a');
-  expect(notes).toEqual([expect.stringContaining('the file is /etc/systemd/system/app.service.d/x.conf.conf')]);
+  expect([dropIn.evidence?.paths, notes]).toEqual([['/etc/systemd/system/app.service.d/x.conf.conf'], []]);
 });
 
 it('plannedContent says that a plan ends at a call that needs a host', async () => {

@@ -22,6 +22,9 @@ import {
 const web1 = host('web1', '192.0.2.31');
 const config = file('/etc/ssh/sshd_config.d/users.conf', { content: 'DenyUsers root\n' });
 const sshd = service('ssh', { running: true, reloadOn: [config] });
+const appConfig = file('/etc/app.conf', { content: '' });
+const app = service('app', { restartOn: [appConfig] });
+const banner = file('/etc/ssh/sshd_config.d/banner.txt', { content: '' });
 const script = onChange('reload', { of: [config], run: sh`reload` });
 const health = httpCheck('http://localhost/');
 
@@ -41,12 +44,13 @@ const findOffline = (calls: readonly Ensurable[]) =>
 
 test.each<[string, string, readonly Ensurable[]]>([
   ['a service follows the group', 'loginCheck.*service ssh', [[withRollback(config, loginCheck()), sshd]]],
-  ['it is in a later call', 'loginCheck.*service ssh', [withRollback(config, loginCheck()), sshd]],
+  ['it is in a later call', 'loginCheck.*service app', [withRollback(appConfig, loginCheck()), app]],
+  ['nothing loads a file of sshd', 'loginCheck.*nothing makes sshd load it', [withRollback(config, loginCheck())]],
   ['it is in an earlier call', 'loginCheck.*service ssh', [sshd, withRollback(config, loginCheck())]],
-  ['it is in another group', 'loginCheck.*service ssh', [withRollback(config, loginCheck()), withRollback(sshd)]],
+  ['it is in another group', 'loginCheck.*service app', [withRollback(appConfig, loginCheck()), withRollback(app)]],
   ['it precedes the file', 'loginCheck.*service ssh', [withRollback(sshd, config, loginCheck())]],
-  ['the firewall brings the check', 'loginCheck.*service ssh', [withRollback(config, firewallEnabled()), sshd]],
-  ['the handler is a script', 'loginCheck.*onChange reload', [withRollback(config, loginCheck()), script]],
+  ['the firewall brings the check', 'loginCheck.*service app', [withRollback(appConfig, firewallEnabled()), app]],
+  ['the handler is a script', 'loginCheck.*onChange reload', [[withRollback(config, loginCheck()), script]]],
   ['the check is a request', 'httpCheck.*service ssh', [withRollback(config, health), sshd]],
 ])('it is found without a host if %s', async (_, pattern, calls) => {
   expect(await findOffline(calls)).toEqual([expect.stringMatching(`^check-before-handler: ${pattern}`)]);
@@ -57,7 +61,7 @@ const keys = authorizedKeysAbsent('root', [`SHA256:${'A'.repeat(43)}`]);
 const isValid = waitFor('the file is valid', { until: sh`sshd -t`, seconds: 0, fix: 'correct it' });
 
 test.each<[string, readonly Ensurable[]]>([
-  ['nothing watches the file', [withRollback(config, loginCheck())]],
+  ['nothing watches a file that needs no reload', [withRollback(appConfig, banner, loginCheck())]],
   ['one of two handlers is in the group', [withRollback(config, sshd, loginCheck()), script]],
   ['the service follows loginCheck in the group', [withRollback(config, loginCheck(), sshd)]],
   ['the service is in an outer group', [withRollback(withRollback(config, loginCheck()), sshd)]],

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { HostOrder } from '../../../../lib/engine/rollback/host-order.ts';
 import { createTurns } from '../../../../lib/engine/rollback/turns.ts';
 import { allPendingProbe, stateName } from '../../../../lib/resources/rollback/pending.ts';
+import { listStateNames } from '../../../../lib/resources/rollback/with-rollback.ts';
 
 /** Returns the state of a group whose service has, or has not, been told to load a change. */
 const unconfirmed = (group: string, isLoaded = true) =>
@@ -44,9 +45,9 @@ test('a loaded change goes before a written one, and that before a host without 
   const outcomes = () => Promise.all(waits.map((outcome) => outcome()));
 
   expect(await outcomes()).toEqual(['waits', 'waits', 'goes']);
-  order.confirm('loaded', 'app');
+  order.confirm('loaded', listStateNames('app'));
   expect(await outcomes()).toEqual(['waits', 'goes', 'goes']);
-  order.confirm('written', 'app');
+  order.confirm('written', listStateNames('app'));
   expect(await outcomes()).toEqual(['goes', 'goes', 'goes']);
 });
 
@@ -58,7 +59,7 @@ test('hosts of one rank go in the order of their names, but only until the chang
 
   expect(await outcomes()).toEqual(['goes', 'waits', 'waits']);
   needsTrial = false;
-  order.confirm('a', 'app');
+  order.confirm('a', listStateNames('app'));
   expect(await outcomes()).toEqual(['goes', 'goes', 'goes']);
 });
 
@@ -88,7 +89,7 @@ test('a failure of the group that its role has caught stops no other host', asyn
   first.setRunning(true);
   const outcome = wait('second');
 
-  order.reject('first', 'app');
+  order.reject('first', listStateNames('app'));
   first.finishRole();
   first.fail();
   first.setRunning(false);
@@ -135,7 +136,7 @@ test('a host that is still connecting is waited for', async () => {
   slow.setConnected(unconfirmed('app'));
   slow.setRunning(true);
   expect(await outcome()).toBe('waits');
-  order.confirm('slow', 'app');
+  order.confirm('slow', listStateNames('app'));
   expect(await outcome()).toBe('goes');
 });
 
@@ -149,7 +150,7 @@ test.each([
   first.setRunning(true);
   const outcome = wait('second');
 
-  order.reject('first', group);
+  order.reject('first', listStateNames(group));
   first.fail();
   first.setRunning(false);
   expect(await outcome()).toBe(expected);

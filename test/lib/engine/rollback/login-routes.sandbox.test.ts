@@ -90,6 +90,14 @@ describeTransports('a login check with a bastion', () => {
     );
   });
 
+  test('fails on the bastion if a host behind it is alive, and no new connection reaches it', async () => {
+    const { pool, check, inner } = await connectAll();
+    await (await pool.open('gate')).logIn?.prepare?.();
+    // As with a firewall rule for new connections, the open ones go on.
+    kill(inner.pid);
+    await expect(check('gate', soon)).rejects.toThrow('a new login failed');
+  });
+
   test('fails on the bastion if it no longer admits the user of ProxyJump', async () => {
     const { check, reconfigure } = await connectAll(users.plain);
     await reconfigure((config) => `AllowUsers root\n${config}`);

@@ -1,8 +1,9 @@
 import { expect, test, vi } from 'vitest';
-import { compose, composeAbsent, secret } from '../../../../lib/index.ts';
+import { command, compose, composeAbsent, file, onChange, secret } from '../../../../lib/index.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { machine } from '../machine.ts';
 import { podmanMachine, testImage } from '../podman.ts';
+import { engineOn } from '../services/daemons.ts';
 import { composeFile, dir, listRunning, service, withTag } from './project.ts';
 
 vi.setConfig({ testTimeout: 300_000 });
@@ -36,6 +37,35 @@ test('manages a project with the real podman and podman-compose', async () => {
     'remove web',
     'remove network shop_default',
   ]);
+});
+
+test('a container that ends or is unhealthy, or that keeps a replaced file, fails the host', async () => {
+  const host = await podmanMachine();
+  const { faults } = engineOn(host);
+  const shop = compose('shop', { dir, engine: 'podman', oneShot: ['migrate'] });
+  const config = (content: string) => [
+    file(`${dir}/web.conf`, { content }),
+    file('/etc/web.conf', { content }),
+    file('/srv/web/a', { content }),
+  ];
+  const mounts = 'volumes: [./web.conf:/a, /etc/web.conf:/b, /srv/web:/c, /etc/foreign:/d]';
+  const health = 'healthcheck: {test: [CMD, test, -e, /never], interval: 1h, retries: 1}';
+  const migrate = `  migrate: {image: ${testImage}, command: [sleep, '3']}`;
+  await host.put('/etc/foreign', '1');
+  await host.put(`${dir}/compose.yaml`, composeFile(service('web', mounts, health), migrate));
+  expect(await faults(config('1'), shop)).toEqual([]);
+
+  await host.sh(sh`echo 2 >/etc/new; mv /etc/new /etc/foreign`);
+  expect(await faults(config('2'), shop)).toEqual(['container-has-old-file', 'container-has-old-file']);
+  const changed = config('3');
+  expect(await faults(changed, shop, onChange('web', { of: changed, run: sh`podman restart shop_web_1` }))).toEqual([]);
+
+  await host.stub('sleep', ':');
+  for (const run of [sh`podman kill shop_web_1; podman wait shop_web_1`, sh`podman healthcheck run shop_web_1 || :`]) {
+    await host.sh(sh`podman stop shop_web_1; rm -f /run/done`);
+    const later = command('later', { unless: sh`[ -e /run/done ]`, run: sh`${run}; touch /run/done` });
+    expect(await faults(shop, later)).toEqual(['container-not-working']);
+  }
 });
 
 test.each([

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { secret } from '../../../../lib/core/secret.ts';
+import { acceptNotes } from '../../../../lib/resources/accept-notes.ts';
 import { cronJob, cronJobAbsent } from '../../../../lib/resources/schedule/cron-job.ts';
 import { type TimerOptions, timer, timerAbsent } from '../../../../lib/resources/schedule/timer.ts';
 import { sh } from '../../../../lib/script/sh.ts';
@@ -38,17 +39,29 @@ pwd`;
     ['a handwritten job', '30 3 * * 0 root /usr/local/bin/job\n'],
     ['several jobs in Latin-1', '# B\xfcro\nMAILTO=ops\n@daily root a\n@hourly root b'],
     ['a job of Ansible with another name', '#Ansible: nightly\n@daily root true\n'],
-  ])('replaces and removes a file with %s, and lists that', async (_, table) => {
+  ])('replaces a file with %s only if that is accepted, removes it, and lists both', async (_, table) => {
     const host = await machine();
     await host.stub('crond', ':');
     const discard = 'discard the jobs in /etc/cron.d/job, which konverge did not write';
     const write = sh`mkdir -p /etc/cron.d; printf %s ${table} | iconv -f UTF-8 -t ISO-8859-1 >/etc/cron.d/job`;
     await host.sh(write);
-    expect(await host.ensure(cronJob('job', { schedule: '@weekly', run }))).toContain(discard);
+    const job = cronJob('job', { schedule: '@weekly', run });
+    await expectFailure(host, job, 'Refused', sh`sha256sum /etc/cron.d/job`);
+    expect(await host.ensure(acceptNotes(job, 'cron-jobs-replaced'))).toContain(discard);
     expect(await host.sh(sh`grep '^[@0-9]' /etc/cron.d/job`)).toMatch(/^@weekly root [^\n]+$/);
     await host.sh(write);
     expect(await host.ensure(cronJobAbsent('job'))).toContain(discard);
     expect(await host.sh(sh`ls /etc/cron.d | grep -x job || :`)).toBe('');
+  });
+
+  it("replaces a package's unchanged file, and one without jobs (dpkg-query is a stub)", async () => {
+    const host = await machine();
+    await host.stub('crond', ':');
+    await host.stub('dpkg-query', 'echo " /etc/cron.d/job $(md5sum </etc/cron.d/job | cut -c 1-32)"');
+    await host.put('/etc/cron.d/job', '@hourly root true\n');
+    await host.put('/etc/cron.d/other', '# @hourly root true\n');
+    for (const name of ['job', 'other'])
+      expect(await host.ensure(cronJob(name, { schedule: '@daily', run }))).toHaveLength(2);
   });
 
   it("replaces a file with only Ansible's job of that name as its own", async () => {

@@ -5,7 +5,7 @@ import { type Ensurable, file, service, sh, tasks } from '../../../../lib/index.
 import { fakeFacts, host } from '../../../../lib/testing/hosts.ts';
 import { realHosts } from '../../../../lib/testing/test-hosts.ts';
 import { type Shell, sessionOn } from '../../../support/resource-harness.ts';
-import { machine } from '../machine.ts';
+import { type Machine, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
 export const configPath = '/etc/web.conf';
@@ -88,8 +88,15 @@ ExecStart=/usr/bin/socat -u TCP4-LISTEN:${takenPort},bind=127.0.0.1,fork OPEN:/d
 
 /** Returns a host on which roles run in the real engine, with these units. */
 export async function systemdHost(units: Readonly<Record<string, string>>, shell: Shell = 'dash') {
-  const files = Object.entries(units).map(([name, text]) => [`/usr/lib/systemd/system/${name}.service`, text]);
-  const box = await machine(shell, await withSystemd(Object.fromEntries(files)));
+  const files = Object.entries(units).map(([name, text]) => [
+    `/usr/lib/systemd/system/${name.includes('.') ? name : `${name}.service`}`,
+    text,
+  ]);
+  return engineOn(await machine(shell, await withSystemd(Object.fromEntries(files))), shell);
+}
+
+/** Lets roles run on the machine, with their final checks. */
+export function engineOn(box: Machine, shell: Shell = 'dash') {
   const view = host('web1', '192.0.2.11');
   const session = sessionOn(shell, box.environment, 'web1');
   const hosts = realHosts([view], async () => ({
@@ -103,7 +110,13 @@ export async function systemdHost(units: Readonly<Record<string, string>>, shell
       tasks('test', ({ ensure }) => ensure(items)),
       'web1',
     );
-  return { ...box, session, run };
+  /** Returns the ids of the faults with which the run fails. */
+  const faults = (...items: readonly Ensurable[]): Promise<readonly string[]> =>
+    run(...items).then(
+      () => [],
+      (error: Error) => error.message.match(/(?<=\[)[a-z-]+(?=\]$)/gm) ?? Promise.reject(error),
+    );
+  return { ...box, hosts, session, run, faults };
 }
 
 /** Starts the daemon as the unit `web`, with the version `v1`. */

@@ -8,7 +8,7 @@ import { withSystemd } from '../systemd.ts';
 const body = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n';
 const units = '/usr/lib/systemd/system';
 
-test('enabled: true gets a note for each unit that systemd will not start at boot', async () => {
+test('enabled: true gets a note for each unit of a package that systemd will not start at boot', async () => {
   const { environment } = await withSystemd({
     [`${units}/plain.service`]: body,
     [`${units}/empty.service`]: `${body}[Install]\n`,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { sh, waitFor, withRollback } from '../../../../lib/index.ts';
+import { service, sh, waitFor, withRollback } from '../../../../lib/index.ts';
 import { shells } from '../../../support/resource-harness.ts';
 import { configPath, daemons, deployment, startDaemon, takenPort } from './daemons.ts';
 
@@ -31,17 +31,15 @@ test.each([
 
 describe('outside withRollback', () => {
   test.each([
-    ['nginx', /:\n.*bind\(\) to 127.0.0.1:81 failed[^\n]*\n.*still could not bind\(\)$/, shellOf(1)],
-    ['haproxy', /; see journalctl -u web on the host$/, shellOf(2)],
-  ] as const)('each run repeats a reload that %s rejects, with a note, until it works', async (name, cause, shell) => {
+    ['nginx', { said: expect.stringMatching(/bind\(\) to 127.0.0.1:81 failed/) }, shellOf(1)],
+    ['haproxy', { fix: expect.stringContaining('journalctl -u web') }, shellOf(2)],
+  ] as const)('each run repeats a reload that %s rejects, and fails until it works', async (name, cause, shell) => {
     const web = await startDaemon(daemons[name], shell);
     const deploy = () => web.run(deployment(daemons[name].config('v2', takenPort), {}));
 
     for (const _ of ['first', 'second']) {
-      const { notes } = await deploy();
+      await expect(deploy()).rejects.toMatchObject({ message: `${kept} [service-reload-rejected]`, details: cause });
       expect(await web.version()).toBe('v1');
-      expect(notes).toEqual([expect.stringContaining(kept)]);
-      expect(notes[0]).toMatch(cause);
     }
 
     await web.sh(sh`systemctl stop other`);
@@ -50,25 +48,52 @@ describe('outside withRollback', () => {
     expect((await deploy()).appliedChanges).toEqual([]);
   });
 
+  test('with validate, a rejected reload restores the files, so that a restart works', async () => {
+    const web = await startDaemon(nginx);
+    const deploy = (content: string) => web.run(deployment(content, { validate: sh`nginx -t -c ${configPath}` }));
+    await deploy(nginx.config('v2'));
+
+    await expect(deploy(nginx.config('v3', takenPort))).rejects.toThrow(`${kept}; its changed files were rolled back`);
+    expect(await web.get(configPath)).toBe(nginx.config('v2'));
+    await web.sh(sh`systemctl restart web`);
+    expect([await web.version(), (await deploy(nginx.config('v2'))).appliedChanges]).toEqual(['v2', []]);
+  });
+
   test('a restart by somebody else ends the repeated reloads', async () => {
     const web = await startDaemon(haproxy);
     const deploy = () => web.run(deployment(haproxy.config('v2', takenPort), {}));
-    expect((await deploy()).notes).toHaveLength(1);
+    await expect(deploy()).rejects.toThrow(kept);
 
     await web.sh(sh`systemctl stop other && systemctl restart web`);
     expect(await deploy()).toMatchObject({ appliedChanges: [], notes: [] });
   });
 
-  test('an Apache that exits after the reload gets one note, and fails the host only with running: true', async () => {
+  test('an Apache that exits after the reload fails the host', async () => {
     const lateSignal = `ExecReload=/bin/sh -c '(sleep 3; kill -USR1 $MAINPID) &'`;
     const web = await startDaemon({ ...Apache, unit: Apache.unit.replace(/ExecReload=.*/, lateSignal) });
     await expect.poll(web.version, { timeout: 20_000 }).toBe('v1');
-    const { notes } = await web.run(deployment(Apache.config('v2', takenPort), {}));
+    await expect(web.run(deployment(Apache.config('v2', takenPort), {}))).rejects.toMatchObject({
+      message: expect.stringContaining(exited),
+      details: { said: expect.stringContaining('Address already in use') },
+    });
     expect(await web.version()).toBe('');
-    expect(notes).toEqual([expect.stringMatching(new RegExp(`${exited}:\n.*Address already in use`))]);
 
     await web.run(deployment(Apache.config('v3')));
     await expect(web.run(deployment(Apache.config('v4', takenPort)))).rejects.toThrow(exited);
+  });
+
+  test('an nginx whose workers have died fails every run, until a reload brings them back', async () => {
+    const web = await startDaemon(nginx);
+    const broken = `working_directory /var/missing;\n${nginx.config('v2')}`;
+    for (const _ of ['first', 'second'])
+      await expect(web.run(deployment(broken))).rejects.toThrow('web has no workers left after the reload');
+    expect(await web.faults(service('web', { running: true }))).toEqual(['service-without-workers']);
+
+    await web.run(service('web', { running: true }), deployment(nginx.config('v3')));
+    expect(await web.version()).toBe('v3');
+
+    await expect(web.run(withRollback(deployment(broken)))).rejects.toThrow(/no workers left.*; rolled back/);
+    expect(await web.version()).toBe('v3');
   });
 });
 
@@ -95,6 +120,19 @@ test.each(['nginx', 'haproxy'] as const)('a slow reload of %s is waited for', as
 
   await web.run(withRollback(deployment(config('v2') + delay, {})));
   expect(await web.version()).toBe('v2');
+});
+
+test('a reload that is still loading after its time fails, and stays pending', async () => {
+  const { config, delay } = slowDaemons.nginx;
+  const web = await startDaemon(slowDaemons.nginx);
+  await web.sh(sh`mkfifo /run/gate`);
+  await web.stub('sleep', ':');
+  const deploy = () => web.run(deployment(config('v2') + delay, {}));
+  await expect(deploy()).rejects.toThrow('web is still loading its configuration');
+
+  await web.sh(sh`exec 3<>/run/gate; rm /run/gate; : >/run/gate`);
+  await web.stub('sleep', 'exec /bin/sleep "$@"');
+  expect((await deploy()).appliedChanges).toMatchObject([{ name: 'service web' }]);
 });
 
 test('a rollback fails if the daemon rejects the previous configuration', async () => {

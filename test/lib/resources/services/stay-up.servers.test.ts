@@ -46,7 +46,7 @@ while [ "$(systemctl show --value -p MainPID ${unit})" = "$pid" ]; do sleep 0.05
 [ ${unit} != looping ] || until systemctl is-active --quiet looping; do sleep 0.05; done`,
   });
 
-test('a service that the run has started, and that has crashed by its end, gets a note', async () => {
+test('a service that the run has started, and that has crashed by its end, fails the host unless it has recovered', async () => {
   const notify =
     'Type=notify\nNotifyAccess=all\nExecStart=\nExecStart=/bin/sh -c "systemd-notify --ready; exec sleep infinity"';
   const settings = {
@@ -57,28 +57,53 @@ test('a service that the run has started, and that has crashed by its end, gets 
     stopped: 'Restart=always',
     foreign: '',
     healthy: '',
+    optional: '',
+    unclean: `ExecStart=\nExecStart=/bin/sh -c "trap 'exit 143' TERM; systemd-notify --ready; sleep infinity & wait"`,
   };
   const host = await systemdHost(
     Object.fromEntries(Object.entries(settings).map(([name, text]) => [name, app(`${notify}\n${text}`)])),
   );
-  await host.sh(sh`systemctl start foreign`);
+  await host.sh(sh`systemctl start foreign optional`);
   const start = (unit: string) => service(unit, { running: true });
 
-  const { notes } = await host.run(
-    ['down', 'looping', 'waiting', 'stopped', 'foreign', 'healthy'].map(start),
-    acceptNotes(start('accepted'), 'service-crashed'),
-    ['down', 'looping', 'waiting', 'accepted', 'stopped', 'foreign'].map(crash),
-    command('stop', { unless: sh`[ -e /run/done ]`, run: sh`systemctl stop stopped && touch /run/done` }),
-  );
-  expect(notes).toEqual([
-    expect.stringMatching(/down did not stay up .*: it has failed \(signal\); .*journalctl -u down/),
+  const config = file('/etc/optional.conf', { content: '' });
+  const error = await host
+    .run(
+      ['down', 'looping', 'waiting', 'stopped', 'foreign', 'healthy', 'unclean'].map(start),
+      acceptNotes(start('accepted'), 'service-crashed'),
+      [config, service('optional', { running: 'any', restartOn: [config] })],
+      ['down', 'looping', 'waiting', 'accepted', 'stopped', 'foreign', 'optional'].map(crash),
+      command('stop', { unless: sh`[ -e /run/done ]`, run: sh`systemctl stop stopped unclean && touch /run/done` }),
+    )
+    .catch((thrown) => thrown);
+  expect(await host.sh(sh`systemctl show --value -p ActiveState unclean`)).toBe('failed');
+  expect(error.message.split('\n')).toEqual([
+    expect.stringMatching(/^down did not stay up .*: it has failed \(signal\) \[service-crashed\]/),
+    expect.stringMatching(/^waiting did not stay up .*: it has failed \(signal\)/),
+  ]);
+  expect(host.hosts.notes).toEqual([
     expect.stringMatching(/looping did not stay up .*: systemd has had to restart it/),
-    expect.stringMatching(/waiting did not stay up .*: it has failed \(signal\)/),
+    expect.stringMatching(/optional did not stay up .*: it has failed/),
   ]);
 
   const trips = host.session.trips;
   expect((await host.run(start('healthy'), start('looping'))).notes).toEqual([]);
   expect(host.session.trips - trips).toBe(1);
+});
+
+test('a crash after two seconds fails the run that has started the service, and each run while it loops', async () => {
+  const host = await systemdHost({ app: app('Restart=on-failure\nStartLimitBurst=100') });
+  const deploy = (content: string) => host.faults(withRollback(deployment(content, { running: true })));
+
+  expect(await deploy('crash')).toEqual(['service-crashed']);
+  // This run may find it between two starts, and then starts it.
+  expect(await deploy('crash')).toEqual(['service-crashed']);
+  expect(await deploy('good')).toEqual([]);
+});
+
+test('a missed watchdog is waited for', async () => {
+  const host = await systemdHost({ app: app('WatchdogSec=7') });
+  await expect(host.run(service('app', { running: true }))).rejects.toThrow('it has failed (watchdog)');
 });
 
 test('masked: true gets a note while the unit is still running', async () => {

@@ -155,7 +155,7 @@ console.log(reveal(vars.password), reveal(vars.token));`,
 test('two installed builds of one version count as different code', async () => {
   const { folder, write, run } = await project();
   const installed = 'other/node_modules/konverge';
-  for (const file of ['lib', 'compat', 'package.json']) {
+  for (const file of ['lib', 'package.json']) {
     cpSync(join(folder, 'node_modules/konverge', file), join(folder, installed, file), { recursive: true });
   }
   expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);

@@ -9,16 +9,8 @@ const differences: readonly (readonly [keys: readonly string[], text: string])[]
   [['replace'], 'edit() sees one line at a time, so a pattern cannot span lines.'],
   [['ini_file'], 'ini() keeps a commented-out key, and needs `create` for a missing file.'],
   [
-    ['template', 'copy'],
-    'file() sets root:root and 0644 unless you name others. Ansible keeps those of an existing file.',
-  ],
-  [
     ['copy', 'synchronize'],
     'For a directory, tree() copies its entries, as if `src` ended with a slash, and keeps symlinks.',
-  ],
-  [
-    ['file'],
-    'directory() resets the owner, group and mode that you leave out. attributes() keeps them, as Ansible does.',
   ],
   [['unarchive'], "unarchive() resets the archive's owners and modes, and does not restore an edited file."],
   [['fetch'], 'fetch() writes the file with mode 0600.'],

@@ -14,6 +14,7 @@ let matchers: readonly SecretMatcher[] = [];
 const registered = new Set<string>();
 /** Finds each shorter secret as a whole word. */
 const shortPatterns = new Map<string, RegExp>();
+const wholeValues = new Set<string>();
 
 declare const secretBrand: unique symbol;
 
@@ -149,12 +150,27 @@ export function clearKnownSecrets(): void {
   matchers = [];
   registered.clear();
   shortPatterns.clear();
+  wholeValues.clear();
   clearConversions();
+}
+
+/** A secret such as `postgres` is also the name of a user or program, so text that has it proves nothing. */
+const mayBeName = /^[a-z]{0,10}$/;
+
+/** Whether the text has the whole value of a known secret, other than as a part of a word. */
+export const containsSecret = (text: string): boolean => [...wholeValues].some((value) => containsWord(text, value));
+
+function containsWord(text: string, word: string): boolean {
+  for (let at = text.indexOf(word); at >= 0; at = text.indexOf(word, at + 1)) {
+    if (!/[a-z\d]/i.test(text.charAt(at - 1) + text.charAt(at + word.length))) return true;
+  }
+  return false;
 }
 
 function register(value: string): void {
   const whole = value.trim();
   if (whole !== '' && whole.length < minRedactedLength) shortPatterns.set(whole, toWordPattern(whole));
+  if (whole.length >= minRedactedLength && !mayBeName.test(whole)) wholeValues.add(whole);
 
   const candidates = [value, ...value.split('\n')].flatMap((line) => [line.trim(), (visibleText(line) ?? line).trim()]);
   const added = [...new Set(candidates)].filter((line) => line.length >= minRedactedLength && !registered.has(line));

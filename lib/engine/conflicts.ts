@@ -1,13 +1,16 @@
 // Finds declared states that do not hold: those of resources that undo each other, and files that their reader ignores.
 
-import { asKonvergeError, didNotConverge } from '../core/errors.ts';
+import { asKonvergeError, didNotConverge, type KonvergeError } from '../core/errors.ts';
 import type { AnyResource, Change } from '../resources/contract.ts';
 import { claimsOf, writesInputOf } from '../resources/files/claims.ts';
 import { areDifferentValues, compareClaims, type Relation } from '../resources/files/contradictions.ts';
+import { refuseFirst } from '../resources/files/ignored-attributes.ts';
 import { describeIgnoredFiles } from '../resources/files/ignored-files.ts';
 import { traitsOf } from '../resources/traits.ts';
+import { type Conflict, ConflictJudge, conflictFix, everyRun } from './conflict-judge.ts';
 import { type EnsuredResource, type ResolveClaims, trackEarlierResources } from './earlier-resources.ts';
 import type { FailureLog } from './failures.ts';
+import { forResource } from './fault-scope.ts';
 import { resourceTitle } from './results.ts';
 
 export type { EnsuredResource };
@@ -21,40 +24,43 @@ export interface ConflictTracker {
   predict(resource: AnyResource): readonly Change[];
   /** Lists the resources of all roles that have changed the host, or would have. */
   listChanged(): readonly AnyResource[];
+  /** Returns an error if the resource has a file that its reader ignores. */
+  refuse(resource: AnyResource): KonvergeError | undefined;
+  /** Returns an error if a change of the resource, a member of `call`, would undo an earlier resource. */
+  refuseChange(resource: AnyResource, call: () => readonly AnyResource[]): KonvergeError | undefined;
   /** Notes the files that their reader ignores and, for a change, the earlier resources that it contradicts. */
   record(resource: AnyResource, isChanged: boolean): void;
   /**
-   * Notes the earlier resources that the changes of an `ensure` call have undone.
-   * @throws DidNotConverge if the call itself has two versions of a file, which cannot be intended
+   * Finds the earlier resources that the changes of an `ensure` call have undone, and notes those that may be intended.
+   * @throws Refused for any other; DidNotConverge if the call itself has two versions of a file
    */
   verify(call: readonly AnyResource[], findDiffering: FindDiffering): Promise<void>;
 }
 
-interface HostTraits {
+interface TrackerOptions {
   /** The OS family, since Debian's cron and RHEL's skip different files. */
   readonly family?: string | undefined;
   readonly isWithoutRoot?: boolean;
+  /** Set for a built-in role. */
+  readonly isBuiltIn?: boolean;
 }
 
-interface Suspect {
-  readonly earlier: EnsuredResource;
-  readonly later: AnyResource;
-  /** Set if the two have been noted already, because their declarations contradict each other. */
-  readonly isNoted: boolean;
+interface Suspect extends Conflict {
+  /** Set if their declarations contradict each other. */
+  readonly isContradictory: boolean;
 }
 
 /**
- * A contradiction in the declarations is noted at once, also with `--check`. If two resources only manage the same
- * thing, the earlier one is probed again after the later one has changed.
- * @param changes - the run's changes on the host. Up-to-date resources of other roles are not kept, to save memory; if
- *   one is undone, it changes in the next run, which then finds the conflict.
+ * A contradiction in the declarations is found before the change, also with `--check`. If two resources only manage
+ * the same thing, the earlier one is probed again after the later one has changed.
+ * @param changes - the run's changes on the host
  */
 export function createConflictTracker(
   changes: EnsuredResource[],
   role: string,
   note: (text: string, id: string) => void,
   failures: Pick<FailureLog, 'subscribe'>,
-  { family, isWithoutRoot = false }: HostTraits = {},
+  { family, isWithoutRoot = false, isBuiltIn = false }: TrackerOptions = {},
 ): ConflictTracker {
   const index = trackEarlierResources(changes, isWithoutRoot);
   const { resolve } = index;
@@ -62,8 +68,10 @@ export function createConflictTracker(
   const recorded: EnsuredResource[] = [];
   const noteIgnoredFiles = createIgnoredFileNotes(note, family);
   const noted = new WeakSet<AnyResource>();
+  const judge = new ConflictJudge({ role, isBuiltIn }, changes, resolve, note);
 
   failures.subscribe(() => {
+    judge.recordFailure();
     suspects.length = 0;
     for (const entry of recorded.splice(0)) entry.isRevocable = true;
   });
@@ -72,10 +80,15 @@ export function createConflictTracker(
     index.findRelated(later).flatMap(({ entry, position }) => {
       const relation = entry.isRevocable === true ? 'unrelated' : compare(entry.resource, later, resolve);
       if (relation === 'unrelated' || isSequence(entry.resource, changes.slice(position), later)) return [];
-      return [{ earlier: entry, later, isNoted: relation === 'contradictory' }];
+      return [{ earlier: entry, later, isContradictory: relation === 'contradictory' }];
     });
 
   return {
+    refuse: (resource) => refuseIgnoredFiles(resource, family),
+    refuseChange: (resource, call) =>
+      findSuspects(resource)
+        .map((suspect) => (suspect.isContradictory ? judge.refuse(suspect, call()) : undefined))
+        .find((refusal) => refusal !== undefined) ?? judge.refuseForOtherRoles(resource),
     predict(resource) {
       const cause = index.findPossibleCauses(resource).findLast((each) => mayUndo(each, resource, role, resolve));
       const path = removes(resource) ? 'remove' : 'apply again';
@@ -85,7 +98,8 @@ export function createConflictTracker(
     record(resource, isChanged) {
       noteIgnoredFiles(resource);
       index.recordLinks(resource);
-      const current = { resource, role };
+      judge.record(resource, isChanged);
+      const current = { resource, role, isBuiltIn };
       recorded.push(current);
 
       if (!isChanged) {
@@ -94,32 +108,50 @@ export function createConflictTracker(
       }
 
       for (const suspect of findSuspects(resource)) {
-        if (suspect.isNoted) {
-          note(`${describe(suspect, role, everyRun)}; ${fix}`, 'conflict');
+        if (suspect.isContradictory) {
+          judge.note(suspect);
           noted.add(suspect.earlier.resource);
         }
-        if (!suspect.isNoted || isFileConflict(suspect)) suspects.push(suspect);
+        if (!suspect.isContradictory || isFileConflict(suspect)) suspects.push(suspect);
       }
 
       changes.push(current);
     },
-    async verify(call, findDiffering) {
-      const pairs = suspects.splice(0);
-      for (const resource of await findUndone(pairs, findDiffering)) {
-        const own = pairs.filter(({ earlier }) => earlier.resource === resource);
-        if (call.includes(resource)) throwIfFileConflict(own, role);
-        const last = own.at(-1);
-        if (last === undefined || noted.has(resource)) continue;
-        note(`${describe(last, role, overlaps(resource, last.later) ? everyRun : nextRun)}; ${fix}`, 'conflict');
-      }
-    },
+    verify: (call, findDiffering) => verify(suspects.splice(0), { call, findDiffering, judge, noted }),
   };
 }
 
-function throwIfFileConflict(suspects: readonly Suspect[], role: string): void {
+interface Verification {
+  readonly call: readonly AnyResource[];
+  readonly findDiffering: FindDiffering;
+  readonly judge: ConflictJudge;
+  /** The earlier resources whose conflict has been noted. */
+  readonly noted: WeakSet<AnyResource>;
+}
+
+async function verify(pairs: readonly Suspect[], { call, findDiffering, judge, noted }: Verification): Promise<void> {
+  for (const resource of await findUndone(pairs, findDiffering)) {
+    const own = pairs.filter(({ earlier }) => earlier.resource === resource);
+    if (call.includes(resource)) throwIfFileConflict(own, judge);
+    const last = own.at(-1);
+    if (last === undefined || noted.has(resource)) continue;
+
+    const result = overlaps(resource, last.later) ? everyRun : 'the next run will change that again';
+    const refusal = judge.refuse(last, call, result);
+    if (refusal !== undefined) throw refusal.with({ touched: true }).at({ resource: resourceTitle(last.later) });
+    judge.note(last, result);
+  }
+}
+
+function throwIfFileConflict(suspects: readonly Suspect[], judge: ConflictJudge): void {
   const last = suspects.findLast(({ earlier, later }) => overlaps(earlier.resource, later));
   if (last === undefined || !isFileConflict(last)) return;
-  throw didNotConverge(describe(last, role, everyRun), { fix, place: { resource: resourceTitle(last.later) } });
+  throw didNotConverge(judge.describe(last), { fix: conflictFix, place: { resource: resourceTitle(last.later) } });
+}
+
+function refuseIgnoredFiles(resource: AnyResource, family: string | undefined): KonvergeError | undefined {
+  const remarks = describeIgnoredFiles(claimsOf(resource), family);
+  return remarks.length === 0 ? undefined : forResource(resource, () => refuseFirst(remarks));
 }
 
 /** Returns a function that notes the ignored files of a resource, each once. */
@@ -129,7 +161,7 @@ function createIgnoredFileNotes(
 ): (resource: AnyResource) => void {
   const noted = new Set<string>();
   return (resource) => {
-    for (const text of describeIgnoredFiles(claimsOf(resource), family)) {
+    for (const { text } of describeIgnoredFiles(claimsOf(resource), family).filter((remark) => 'text' in remark)) {
       if (!noted.has(text) && !resource.acceptedNotes?.includes('ignored-file')) note(text, 'ignored-file');
       noted.add(text);
     }
@@ -155,15 +187,6 @@ async function findUndone(pairs: readonly Suspect[], findDiffering: FindDifferin
       );
     return undone;
   }
-}
-
-const fix = 'remove one of them, or make them agree';
-const everyRun = 'both will change in every run';
-const nextRun = 'the next run will change that again';
-
-function describe({ earlier, later }: Suspect, role: string, result: string): string {
-  const origin = earlier.role === role ? '' : ` of role ${earlier.role}`;
-  return `${resourceTitle(later)} undoes ${resourceTitle(earlier.resource)}${origin}, so ${result}`;
 }
 
 /** Whether the two give a file different contents. */

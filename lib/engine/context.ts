@@ -3,6 +3,7 @@ import { type FaultScope, inFaultScope } from '../core/faults.ts';
 import { getOrAdd, omitUndefined } from '../core/objects.ts';
 import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
+import { isBuiltInStep } from '../play/built-in.ts';
 import type { Context, HostHandle, RoleContext } from '../play/role.ts';
 import { renderSecretTemplate, renderTemplate } from '../play/template.ts';
 import type {
@@ -161,17 +162,24 @@ interface RoleExecution {
   readonly turns: RoleTurns | undefined;
   readonly watches: Watches | undefined;
   readonly tracker: RoleTracker | undefined;
+  readonly isBuiltIn: boolean;
 }
 
 /** Creates the context in which a role acts on real hosts, with the records of its calls and their failures. */
 export function createLiveContext(
   run: RunState,
   connected: ConnectedHost,
-  step: { readonly role: string; readonly dir: string | undefined; readonly watches?: Watches },
+  step: {
+    readonly role: string;
+    readonly dir: string | undefined;
+    readonly watches?: Watches;
+    readonly prepared?: object;
+  },
   probes: ProbeSource = liveProbes,
 ): Pick<RoleExecution, 'calls' | 'failures' | 'turns'> & { readonly context: Context } {
   const { role, dir, watches } = step;
   const host = connected.host.name;
+  const isBuiltIn = isBuiltInStep(step.prepared);
 
   const calls = createCallTracker();
   const failures = createFailureLog();
@@ -180,7 +188,19 @@ export function createLiveContext(
   const tracker = run.declarations?.startRole(connected, role, failures);
 
   const toHandle = (target: ConnectedHost): HostHandle =>
-    createHandle(run, target, { role, dir, host, probes, calls, failures, checkHandlers, turns, watches, tracker });
+    createHandle(run, target, {
+      role,
+      dir,
+      host,
+      probes,
+      calls,
+      failures,
+      checkHandlers,
+      turns,
+      watches,
+      tracker,
+      isBuiltIn,
+    });
   const context = buildContext({ ...run, tracker }, step, {
     ...toHandle(connected),
     on: (name) =>
@@ -283,6 +303,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
     conflicts: createConflictTracker(earlierChanges, role, note, failures, {
       family: findFamily(target.facts),
       isWithoutRoot: target.unprivileged !== undefined,
+      isBuiltIn: execution.isBuiltIn,
     }),
     note: (text, id) => note(target.host.name === host ? text : `on ${target.host.name}: ${text}`, id),
     // What follows a failed `ensure` is a rollback or a fallback, which may replace what the role has declared.

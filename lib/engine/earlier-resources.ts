@@ -12,6 +12,7 @@ import { type Scope, ScopeIndex } from './scope-index.ts';
 export interface EnsuredResource {
   readonly resource: AnyResource;
   readonly role: string;
+  readonly isBuiltIn?: boolean;
   /** Set once a later call of the role has failed. Undoing the resource is then a rollback, not a conflict. */
   isRevocable?: boolean;
 }

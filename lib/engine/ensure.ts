@@ -11,7 +11,7 @@ import { withChanges } from './ensure-steps/diff.ts';
 import { notifies, notifyLateHandlers } from './ensure-steps/handlers.ts';
 import { probeAll, reprobeIfOutdated } from './ensure-steps/probe.ts';
 import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
-import { assertConverged, checkForConflicts, throwIfProbeFailed } from './ensure-steps/verify.ts';
+import { assertConverged, checkForConflicts, throwIfConflicting, throwIfProbeFailed } from './ensure-steps/verify.ts';
 import { forResource } from './fault-scope.ts';
 import { recordDeclaration } from './host-declarations.ts';
 import { resourceTitle } from './results.ts';
@@ -62,6 +62,7 @@ async function convergeItem(call: EnsureCall, item: Item): Promise<Outcome<unkno
 async function makeChanges(call: EnsureCall, item: Item, changes: readonly Change[]): Promise<Outcome<unknown>> {
   const { context } = call;
   if (changes.length === 0) return unchanged;
+  throwIfConflicting(call, item, changes);
   if (context.check) return { status: 'would-change', out: undefined };
 
   // 3. Apply. The same round trip probes again.

@@ -9,6 +9,7 @@ import { withRoleFiles } from '../local/role-files.ts';
 import type { OsFamily } from '../resources/facts/facts.ts';
 import { findFamily } from '../resources/facts/unavailable.ts';
 import { matchesTags } from '../select/tags.ts';
+import { asBuiltIn } from './built-in.ts';
 import { reportDroppedVars } from './dropped-vars.ts';
 import { pauseRecording, withoutRecording } from './recording.ts';
 import type {
@@ -75,7 +76,7 @@ export function defineRole<S extends ZodType, F extends OsFamily>(
 
 /** A built-in role ensures many resources only while the host needs them, and keeps a record of its own. */
 const recordedUnless = <V>(isBuiltIn: boolean, prepareStep: Step<V>['prepare']): Step<V>['prepare'] =>
-  isBuiltIn ? withoutRecording(prepareStep) : prepareStep;
+  isBuiltIn ? asBuiltIn(withoutRecording(prepareStep)) : prepareStep;
 
 function createRole<S extends ZodType, F extends OsFamily>(
   definition: RoleDefinition<S, F, string>,

@@ -1,13 +1,22 @@
+import { isUtf8 } from 'node:buffer';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
+import { fault, reportFault } from '../core/faults.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
-import { type DecodedText, decodeLeniently, decodeWholeText, formatTextProblem, requireText } from '../core/text.ts';
+import {
+  type DecodedText,
+  decodeLeniently,
+  decodeWholeText,
+  formatTextProblem,
+  requireText,
+  type TextProblem,
+} from '../core/text.ts';
 import { warn } from '../core/warning.ts';
 import type { HostHandle } from './role.ts';
 
@@ -101,14 +110,27 @@ export function readTemplate(path: string, decode: (bytes: Buffer) => DecodedTex
 }
 
 const readEjsTemplate = (path: string): string =>
-  readTemplate(path, (bytes) =>
-    decodeLeniently(bytes, (found) =>
-      warn(
-        `${formatTextProblem(`template ${path}`, found)}, but is rendered as UTF-8 text; if that is wrong, ${found.fix}`,
-        'template-encoding',
-      ),
-    ),
+  readTemplate(path, (bytes) => decodeLeniently(bytes, (found) => reportEncoding(path, bytes, found)));
+
+const commentLine = /^\s*(?:#|;|\/\/|\/\*|\* |--|<!--|<%#)/;
+
+/** A byte that is not UTF-8 reaches the host as U+FFFD, which is harmless only in a comment. */
+function reportEncoding(path: string, bytes: Buffer, found: TextProblem): void {
+  const lines = bytes.toString('latin1').split('\n');
+  const index = lines.findIndex((line) => !commentLine.test(line) && !isUtf8(Buffer.from(line, 'latin1')));
+  if (index < 0) {
+    const problem = formatTextProblem(`template ${path}`, found);
+    warn(`${problem}, but is rendered as UTF-8 text; if that is wrong, ${found.fix}`, 'template-encoding');
+    return;
+  }
+
+  reportFault(
+    fault('template-encoding', {
+      message: `template ${path}:${index + 1} is not valid UTF-8, so the host would get other characters`,
+      fix: 'save it as UTF-8, or copy it unchanged with file() and `from`',
+    }),
   );
+}
 
 // By default EJS escapes for HTML and prints undefined as an empty string. Both are wrong for configuration files.
 function plainText(value: unknown): string {

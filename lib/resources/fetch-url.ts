@@ -2,7 +2,8 @@ import { type Script, sh } from '../script/sh.ts';
 
 /**
  * Defines `curl_url URL OPTION...` and `wget_url URL OPTION...`. Every user can read the arguments of a process, so a URL
- * that may have credentials is passed on stdin by printf, a shell builtin. busybox wget cannot read URLs from stdin.
+ * that may have credentials is passed on stdin by printf, a shell builtin. busybox wget cannot read URLs from stdin,
+ * so it gets none with credentials.
  */
 export const defineFetchUrl: Script = sh`curl_url() (
   url=$1; shift
@@ -14,6 +15,11 @@ export const defineFetchUrl: Script = sh`curl_url() (
 wget_url() (
   url=$1; shift
   case $url in *@*) if wget --version >/dev/null 2>&1; then printf '%s\n' "$url" | wget "$@" -i -; exit; fi ;; esac
+  authority=\${url#*://}
+  case \${authority%%[/?#]*} in *@*)
+    echo "BusyBox would show the credentials of the URL to every user; add pkg('curl')" >&2
+    exit 1 ;;
+  esac
   exec wget "$@" "$url"
 )`;
 

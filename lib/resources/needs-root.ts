@@ -39,6 +39,11 @@ while [ ! -e "$dir" ]; do dir=\${dir%/*}; dir=\${dir:-/}; done
 [ -x "$dir" ] || ${exitAsUnreadable}
 ${toAssign(owners)}`;
 
+/** For a resource that only reads a path. */
+export const toRead = (path: string): Script => sh`dir=${parentDir(path)}
+while [ ! -e "$dir" ]; do dir=\${dir%/*}; dir=\${dir:-/}; done
+[ -x "$dir" ] || { printf 'the user cannot enter %s\n' "$dir"; ${exitAsUnreadable}; }`;
+
 /** For a resource with a receipt. If root has installed it, the user has none. */
 export const toInstallIn = (dir: string, owners: OwnershipOptions = {}): Script =>
   lines(toWriteIn(dir, owners), sh`[ ! -d ${rootStateDir} ] || ${exitAsUnreadable}`);

@@ -26,6 +26,7 @@ const exceptions: Readonly<Record<string, string>> = {
   'kube/api/request.sh': 'requests to the API server',
   'lib/resources/compose/podman.sh': 'Podman retries a pull',
   'lib/resources/fetch-url.ts': 'defines the functions that others retry',
+  'lib/resources/files/source-receipt.ts': 'a comparison with a time limit; a failure leads to a download',
   'lib/resources/files/url-status.sh': 'a preflight query; a failure gives a note',
   'lib/resources/git/git.ts': "a checkout of the user's repository",
   'lib/resources/http-check.ts': 'a health check',

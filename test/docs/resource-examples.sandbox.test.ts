@@ -20,7 +20,7 @@ const examples = [
   'system-resources',
 ].flatMap((name) => examplesOf(page(`reference/${name}.md`)));
 const withOutput = examples.filter(({ prints }) => prints !== undefined);
-const fails = ({ prints = '' }: Example): boolean => prints.startsWith('✖');
+const fails = ({ prints = '' }: Example): boolean => /^✖/m.test(prints);
 /** A failure ends its run, so each example that fails has a run of its own. */
 const runs = [withOutput.filter((example) => !fails(example)), ...withOutput.filter(fails).map((example) => [example])];
 

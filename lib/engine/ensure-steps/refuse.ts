@@ -13,7 +13,7 @@ export async function throwIfAnyRefused(call: EnsureCall): Promise<void> {
 }
 
 export function throwIfRefused(context: EnsureContext, { resource, state }: Item): void {
-  const refusal = refusalOf(resource, state);
+  const refusal = refusalOf(resource, state) ?? context.conflicts?.refuse(resource);
   if (refusal !== undefined) reportAndThrow(context, resource, refusal);
 }
 

@@ -1,6 +1,6 @@
 import { didNotConverge, type KonvergeError } from '../../core/errors.ts';
 import { listNamedChanges } from '../../report/changes.ts';
-import type { Change } from '../../resources/contract.ts';
+import { type Change, effectOf } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import { withCheckOutput } from '../../resources/unless.ts';
 import { describeChanges, resourceTitle } from '../results.ts';
@@ -23,7 +23,15 @@ export function throwIfProbeFailed({ resource, probeError }: Item): void {
   throw isOwn ? error.with({ touched: true }) : error;
 }
 
-/** Notes the earlier resources that the call has undone. @throws DidNotConverge if it has two versions of a file */
+/** @throws Refused if the changes would undo an earlier resource */
+export function throwIfConflicting({ context, items }: EnsureCall, item: Item, changes: readonly Change[]): void {
+  if (effectOf(item.resource) !== 'change' || changes.every(({ isDetail }) => isDetail === true)) return;
+  const refusal = context.conflicts?.refuseChange(item.resource, () => resourcesOf(items));
+  // A batch has already written it.
+  if (refusal !== undefined) throw item.sent === undefined ? refusal : refusal.with({ touched: true });
+}
+
+/** Looks for earlier resources that the call has undone. @throws like `ConflictTracker.verify` */
 export async function checkForConflicts({ context, items, prior }: EnsureCall): Promise<void> {
   await context.conflicts?.verify(resourcesOf(items), async (earlier) => {
     const states = await reprobe(context, earlier);

@@ -6,11 +6,11 @@ import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toRemove } from '../needs-root.ts';
-import { parseUnitPath } from '../services/unit-name.ts';
+import { undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
 import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
-import { describeType, type PathState, pathProbe } from './path-probe.ts';
+import { describeType, isMissing, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath, baseName, parentDir } from './paths.ts';
 import { removal } from './removal.ts';
 import { defineSafePath, safePathErrors } from './safe-path.ts';
@@ -35,23 +35,27 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   }
 
   // Built-in roles reload systemd themselves.
-  const unitNote = parseUnitPath(target) && !isCalledByBuiltIn(absent) && describeLoadedUnit(target);
+  const isUnitFile = unitFiles.test(target) && !isCalledByBuiltIn(absent);
   const resource: Resource<PathState> = {
     // A removed file has no modification time, so it needs a stamp.
     ...kindWithTraits('absent', { paths: 'remove', needsStamp: true, probesPath: true, alternates: true }),
     id: path,
     needsRoot: () => toRemove(target),
     probe: pathProbe({ path: target }),
-    diff: (state) => (state.type === 'absent' ? [] : [{ path: 'path', from: describeType(state) }]),
+    diff(state) {
+      if (isMissing(state)) return [];
+      return [state.type === 'absent' ? { path: 'remove, if it exists' } : { path: 'path', from: describeType(state) }];
+    },
     async apply(host) {
-      const script = applyScript(target, recursive);
+      const script = isUnitFile ? withReload(applyScript(target, recursive)) : applyScript(target, recursive);
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `remove ${target}` });
-      if (unitNote) host.note?.(unitNote, 'unit-not-reloaded');
     },
     evidence: withClaims(evidenceOf(['absent', target], [target]), () => [
       { path: target, type: 'absent', below: () => ({ type: 'absent' }) },
     ]),
   };
+
+  if (isUnitFile) return { ...resource, ...undoneBy(() => ({ load: reloadSystemd })) };
 
   return withBatchedWrite(resource, {
     path: target,
@@ -73,8 +77,15 @@ ${recursive ? sh`remove_tree "$p"; exit` : sh``}
 unmounted "$p" || exit
 if [ -d "$p" ]; then rmdir "$p" || exit 70; else rm -f "$p" || exit 71; fi`;
 
-const describeLoadedUnit = (path: string): string =>
-  `systemd keeps the settings of ${path} until it is reloaded; remove the file with unitAbsent(), which reloads it`;
+/** systemd keeps the settings of a removed file until it is reloaded. That stops no unit. */
+const unitFiles = /^(\/etc|\/run|\/lib|\/usr\/lib|\/usr\/local\/lib)\/systemd\/system\//;
+
+/** systemd does not run while an image is built. */
+const reloadSystemd = sh`systemctl daemon-reload || [ ! -d /run/systemd/system ]`;
+
+const withReload = (script: Script): Script => sh`( ${script}
+) || exit
+${reloadSystemd} || exit 72`;
 
 const exitCodeErrors = (path: string): ExitCodeErrors => ({
   ...safePathErrors(path),
@@ -86,4 +97,9 @@ const exitCodeErrors = (path: string): ExitCodeErrors => ({
   69: { message: `there is a mount at or below ${path}; nothing was removed`, fix: 'unmount it first', touched: false },
   70: { message: `cannot remove directory ${path}`, fix: 'set recursive: true to remove its contents', touched: false },
   71: { message: `cannot remove ${path}` },
+  72: {
+    message: `${path} was removed, but systemd was not reloaded`,
+    fix: 'run systemctl daemon-reload on the host',
+    touched: true,
+  },
 });

@@ -1,10 +1,11 @@
-// Notes about what keeps the owner or the group of a path from using it.
+// What keeps the owner or the group of a path from using it.
 
 import { posix } from 'node:path';
+import { fault } from '../../core/faults.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import { findingsAfter, withFindings } from '../findings.ts';
-import { type Note, withId } from '../note-ids.ts';
+import { type Remark, withId } from '../note-ids.ts';
 import { defineHasAcl } from './kept-attributes.ts';
 import { groupBits, type OwnershipOptions } from './ownership.ts';
 
@@ -19,12 +20,13 @@ export function withAccessNotes<State extends object>(
   ];
   if (scripts.length === 0) return probe;
 
-  return withFindings(probe, lines(...scripts), (findings) => [
+  return withFindings(probe, lines(...scripts), (findings, state) => [
     ...describeGroupEntry(
       findings.find((finding) => finding === 'unknown' || finding.startsWith('group::')),
       path,
       group,
-      mode,
+      // A mode that is not named may have stayed below the default.
+      'mode' in state && typeof state.mode === 'number' ? mode & state.mode : mode,
     ),
     ...withId(
       'home-parent-owned-by-root',
@@ -53,7 +55,7 @@ function listParents(path: string): readonly string[] {
 }
 
 /** Says if the ACL of `path` keeps the group that the author named from the access that the mode gives. */
-function describeGroupEntry(entry: string | undefined, path: string, group: string, mode: number): readonly Note[] {
+function describeGroupEntry(entry: string | undefined, path: string, group: string, mode: number): readonly Remark[] {
   if (entry === undefined) return [];
   if (entry === 'unknown')
     return withId('acl-unchecked', [
@@ -62,7 +64,10 @@ function describeGroupEntry(entry: string | undefined, path: string, group: stri
   const bits = groupBits(mode);
   const granted = entry.slice('group::'.length);
   if (bits.split('').every((letter) => letter === '-' || granted.includes(letter))) return [];
-  return withId('acl-denies-group', [
-    `the ACL of ${path} gives the group ${group} ${granted}, not ${bits}; run setfacl -m group::${bits} on it`,
-  ]);
+  return [
+    fault('acl-denies-group', {
+      message: `the ACL of ${path} gives the group ${group} ${granted}, not ${bits}`,
+      fix: `run ${sh`setfacl -m ${`group::${bits}`} ${path}`.text} on the host`,
+    }),
+  ];
 }

@@ -101,12 +101,12 @@ export function archiveIn(
     verify: () => trialScript(targetDir, installation),
     errors: unpackErrors,
   });
-  return {
+  return receipt.track({
     ...declareDownload(download),
     ...kindWithTraits('archive', { hasOneContent: true, subjects: paths.map(fileSubject) }),
     id: name,
     needsRoot: () => toInstallIn(targetDir),
-    probe: receipt.withNote(probe),
+    probe,
     diff: (state, prior) => archiveChanges(state, sha256, members, mode, prior.unprivilegedUid),
     async apply(host) {
       const what = `install ${name}`;
@@ -118,7 +118,7 @@ export function archiveIn(
       paths.map((path) => ({ path, type: 'file', mode, owner: 'root', group: 'root' })),
     ),
     needs: { files: [{ urls: options.urls, sha256 }] },
-  };
+  });
 }
 
 interface Installation extends ArchiveOptions {

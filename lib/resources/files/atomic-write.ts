@@ -7,14 +7,9 @@ import { assertScript, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import type { EffectiveOwnership } from './effective-ownership.ts';
 import { defineHasAcl, defineKeepAttributes } from './kept-attributes.ts';
-import {
-  chownAndChmod,
-  type Ownership,
-  type OwnershipOptions,
-  ownershipChanges,
-  updateOwnership,
-} from './ownership.ts';
+import { chownAndChmod, type OwnershipOptions, ownershipChanges, updateOwnership } from './ownership.ts';
 import type { PathState } from './path-probe.ts';
 import { backupPathPrefix, baseName, parentDir, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf, safePathErrors } from './safe-path.ts';
@@ -32,7 +27,7 @@ export function checkValidator(what: string, validate: Validator | undefined): v
   if (typeof result !== 'string' || /\s/.test(result)) assertScript(`${what}: the result of validate`, result);
 }
 
-export interface WriteRequest extends Ownership {
+export interface WriteRequest extends EffectiveOwnership {
   readonly content: Content | ByteStream;
   readonly validate?: Validator | undefined;
   /**
@@ -90,7 +85,7 @@ export async function atomicWrite(host: Writer, path: string, desired: WriteRequ
 export const atomicWriteScript = (path: string, desired: WriteRequest): Script =>
   buildWrite(path, desired, replacement(desired)).script;
 
-const replacement = (ownership: Ownership): WriteStrategy => ({
+const replacement = (ownership: EffectiveOwnership): WriteStrategy => ({
   createTemp: sh`(set -C; cat >"$t") || exit 71`,
   ownership,
   checkUnmodified: sh`:`,
@@ -120,7 +115,7 @@ cp -aL "$old" "$t" && cat >"$t" || exit 71`,
   };
 }
 
-type NewOwnership = Ownership & Pick<WriteRequest, 'backup'>;
+type NewOwnership = EffectiveOwnership & Pick<WriteRequest, 'backup'>;
 
 /**
  * Sets the mode and owner of a regular file without changing its content or mtime. If `current` shows that only the mode

@@ -19,7 +19,7 @@ import {
   validateOwnership,
   withSearchBits,
 } from './ownership.ts';
-import { type Node, type PathState, pathProbe } from './path-probe.ts';
+import { isUnreadable, type Node, type PathState, pathProbe } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import { defineSafePath, safePathErrors } from './safe-path.ts';
 import { probeWithFile } from './with-file.ts';
@@ -64,7 +64,8 @@ export function attributes(path: string, options: AttributesOptions): Resource<A
     needsRoot: () => toManagePath(target, options),
     probe: withAccessNotes(attributesProbe(target, options), target, options),
     diff({ path: node, differing }) {
-      if (!exists(node)) return options.ifExists === true ? [] : [{ path: `set ${describe(options)}` }];
+      if (!exists(node))
+        return options.ifExists === true && !isUnreadable(node) ? [] : [{ path: `set ${describe(options)}` }];
       const below: Change = {
         path: `set ${describe(options)} on ${differing} ${differing === 1 ? 'entry' : 'entries'} below`,
       };

@@ -9,6 +9,7 @@ import { takeoverChange } from '../subjects/takeovers.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { listContextNotes } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
+import { isUnreadable } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
 import {
   afterMark,
@@ -115,7 +116,7 @@ export function blockAbsent(
       ...resource.probe,
       ...notesFrom((state: TextState) => listNotes('blockAbsent', path, state, name, custom)),
     },
-    diff: (state, prior) => (state.type === 'file' ? resource.diff(state, prior) : []),
+    diff: (state, prior) => (state.type === 'file' || isUnreadable(state) ? resource.diff(state, prior) : []),
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   });
 }

@@ -2,7 +2,7 @@ import { badInput } from '../../core/errors.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { withBatchedWrite } from '../batched-write.ts';
-import type { Resource } from '../contract.ts';
+import type { PriorChanges, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toManagePath } from '../needs-root.ts';
@@ -12,11 +12,10 @@ import { withAccessNotes } from './access-notes.ts';
 import { hasState } from './as-probed.ts';
 import { withClaims } from './claims.ts';
 import { undoCreation, undoOwnership } from './directory-undo.ts';
+import { type EffectiveOwnership, effectiveOwnership, existing, namedOwnership } from './effective-ownership.ts';
 import {
-  effectiveOwnership,
   formatOwnership,
   hasOwnership,
-  type Ownership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
@@ -28,8 +27,8 @@ import { defineSafePath, enterParentOf, safePathErrors } from './safe-path.ts';
 import { restoreLabel } from './selinux.ts';
 
 /**
- * Manages a directory's mode (default 0755) and owner (default root:root), but not its contents. Missing parents are
- * created with mode 0755. Root's symlink to a directory is followed, because data directories are often moved to another
+ * Manages a directory's mode and owner, but not its contents. A new one gets 0755 root:root, as do missing parents, and
+ * an existing one keeps what is not named. Root's symlink to a directory is followed, because data directories are often moved to another
  * disk that way. Any other file type, or a symlink to a system directory, is refused.
  * A system directory such as `/opt` is only created if it is missing.
  * @throws BadInput if a mode or owner is set for a system directory, since other software relies on them
@@ -46,26 +45,30 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
       fix: 'use a subdirectory, or attributes() if you mean to change this one',
     });
   }
-  const desired = resolveOwnership(options, 0o755);
+  const initial = resolveOwnership(options, 0o755);
+  const named = namedOwnership(options);
+  const ownershipFor = (state: PathState, prior: PriorChanges): EffectiveOwnership =>
+    effectiveOwnership({ ...named, defaultMode: initial.mode }, prior, existing(state, 'directory'));
+
   const resource: Resource<PathState> = {
     ...kindWithTraits('directory', { paths: 'manage', probesPath: true }),
     id: path,
     needsRoot: () => toManagePath(target, options),
-    probe: withAccessNotes(pathProbe({ path: target, follow: true }), target, desired),
+    probe: withAccessNotes(pathProbe({ path: target, follow: true, parents: true }), target, initial),
     diff(state, prior) {
       if (state.type === 'absent')
-        return [{ path: 'create directory', to: formatOwnership(effectiveOwnership(desired, options, prior)) }];
+        return [{ path: 'create directory', to: formatOwnership(ownershipFor(state, prior)) }];
       return state.type === 'directory'
-        ? ownershipChanges(state, effectiveOwnership(desired, options, prior, state))
+        ? ownershipChanges(state, ownershipFor(state, prior))
         : [typeChange(state, 'directory')];
     },
-    async apply(host) {
-      const script = applyScript(target, desired);
+    async apply(host, state, prior) {
+      const script = applyScript(target, ownershipFor(state, prior));
       await runWithExitCodes(host, script, exitCodeErrors(target), { what: `create directory ${target}` });
     },
     // The mtime of a directory shows changes of its entries, which this resource does not manage.
-    evidence: withClaims(evidenceOf(['directory', target, desired]), () => [
-      { path: target, type: 'directory', followsLink: true, ...(!isSystem && desired) },
+    evidence: withClaims(evidenceOf(['directory', target, initial]), () => [
+      { path: target, type: 'directory', followsLink: true, ...named },
     ]),
     ...undoneBy((state: PathState) => undoDirectory(target, state)),
   };
@@ -80,8 +83,8 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
 
       return {
         isAsProbed: hasState(target, state),
-        command: { script: applyScript(target, desired) },
-        isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
+        command: { script: applyScript(target, ownershipFor(state, prior)) },
+        isConverged: hasOwnership(target, ownershipFor(state, prior)),
       };
     },
   });
@@ -103,7 +106,7 @@ function undoDirectory(path: string, state: PathState): Undo {
   return { snapshot, revert: remove };
 }
 
-const applyScript = (path: string, desired: Ownership): Script => sh`${defineSafePath()}
+const applyScript = (path: string, desired: EffectiveOwnership): Script => sh`${defineSafePath()}
 ${enterParentOf(path, desired.owner)}
 if [ ! -h "./$name" ] && [ ! -e "./$name" ]; then
   mkdir -m 0700 "./$name" || exit 70

@@ -1,10 +1,10 @@
 import { badInput, refused } from '../../core/errors.ts';
-import { composedSecret } from '../../core/secret.ts';
+import type { Secret } from '../../core/secret.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { AnyResource, Probe, Resource } from '../contract.ts';
+import type { AnyResource, PriorChanges, Probe, Resource } from '../contract.ts';
 import { type Download, declareDownload } from '../downloads.ts';
-import { runWithExitCodes } from '../exit-codes.ts';
-import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import type { HttpHeaders } from '../http-headers.ts';
 import type { Source } from '../needs.ts';
 import { toManageFile } from '../needs-root.ts';
 import { fileSubject } from '../subjects/subject.ts';
@@ -12,6 +12,7 @@ import { kindWithTraits, traitsOf } from '../traits.ts';
 import { withAccessNotes } from './access-notes.ts';
 import { setOwnership, writeErrors } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
+import { type EffectiveOwnership, effectiveOwnership, existing, namedOwnership } from './effective-ownership.ts';
 import {
   checkSource,
   checkUrls,
@@ -20,32 +21,28 @@ import {
   fetchErrors,
   fetchScript,
   fetchTimeout,
+  headersInput,
 } from './fetch.ts';
+import { checkUnnamedAttributes } from './ignored-attributes.ts';
 import { defineKeepAttributes, keepAttributesOf } from './kept-attributes.ts';
-import {
-  chownAndChmod,
-  effectiveOwnership,
-  formatOwnership,
-  type Ownership,
-  ownershipChanges,
-  resolveOwnership,
-} from './ownership.ts';
-import { type FileState, inspectPath, parseFileState, typeChange } from './path-probe.ts';
+import { chownAndChmod, formatOwnership, ownershipChanges, resolveOwnership } from './ownership.ts';
+import { type FileState, parseFileState, typeChange } from './path-probe.ts';
+import { pathScript } from './path-script.ts';
 import { absolutePath, baseName, tempPathPrefix } from './paths.ts';
 import { defineSafePath, defineTempFiles, enterParentOf } from './safe-path.ts';
 import { restoreLabel } from './selinux.ts';
-import { noSourceReceipt, sourceReceipt } from './source-receipt.ts';
+import { hasOtherContent, noSourceReceipt, sourceReceipt } from './source-receipt.ts';
 import { fileDownload, takeStaged } from './staged-downloads.ts';
 import { defineMustStart, type StartCommand, startErrors } from './start-check.ts';
 
 export interface DownloadOptions extends FetchSource {
-  /** The hex checksum of the file. With `false`, any content is accepted, and only a missing file is downloaded. */
+  /** The hex checksum of the file. With `false`, any content is accepted, and only a missing file or a new URL is downloaded. */
   readonly sha256: string | false;
-  /** Request headers, which need curl. They appear in no command line. */
+  /** Request headers, which need curl. They appear in no command line, and a Secret follows no redirect to another server. */
   readonly headers?: HttpHeaders;
-  /** Default: 0644. */
+  /** By default, a new file gets 0644, and an existing one keeps its mode. */
   readonly mode?: number;
-  /** A name or numeric id. Default: root. */
+  /** A name or numeric id. By default, a new file belongs to root, and an existing one keeps its owner. */
   readonly owner?: string;
   readonly group?: string;
 }
@@ -65,7 +62,7 @@ export function download(path: string, options: DownloadOptions): Resource<FileS
   return buildDownload(path, options, { hasReceipt: true });
 }
 
-/** Like `download`, for the file of a built-in role. Its URL changes with the mirror, which is not worth a note. */
+/** Like `download`, for the file of a built-in role. Its URL changes with the mirror, which is no reason to download it again. */
 export const mirroredDownload = (path: string, options: DownloadOptions): Resource<FileState> =>
   buildDownload(path, options, {});
 
@@ -84,62 +81,74 @@ function buildDownload(
   const target = absolutePath('download', path);
   const { urls, sha256 } = options;
   const headers = checkRequest(path, options);
-  const input = headers.length === 0 ? {} : { stdin: composedSecret(headers.join('\n')) };
   const version = sha256 === false ? 'without a checksum' : `sha256 ${abbreviate(sha256)}`;
   const hasContent = (state: FileState): boolean =>
-    state.type === 'file' && (sha256 === false || state.sha256 === sha256);
-  const desired = resolveOwnership(options, 0o644);
+    state.type === 'file' && (sha256 === false ? !hasOtherContent(state) : state.sha256 === sha256);
+
+  const initial = resolveOwnership(options, 0o644);
+  const named = namedOwnership(options);
+  const declared = { ...named, defaultMode: initial.mode };
+  const ownershipFor = (state: FileState, prior: PriorChanges): EffectiveOwnership =>
+    effectiveOwnership(declared, prior, existing(state, 'file'));
+
   const probe = withAccessNotes(
-    { script: inspectPath(target, checksumScript), parse: parseFileState },
+    { script: pathScript({ path: target, parents: true, extra: checksumScript }), parse: parseFileState },
     target,
-    desired,
+    initial,
   );
-  const receipt = hasReceipt ? sourceReceipt(`download ${target}`, options) : noSourceReceipt;
-  const canStage = sha256 !== false && headers.length === 0;
-  return {
+  const receipt = hasReceipt
+    ? sourceReceipt(`download ${target}`, { urls, sha256, headers, path: target })
+    : noSourceReceipt;
+  const canStage = sha256 !== false && headers === undefined;
+
+  return receipt.track({
     ...(canStage && declareDownload(describeDownload(target, { urls, sha256 }, probe, start))),
     ...kindWithTraits('download', { paths: 'manage', hasOneContent: true, subjects: [fileSubject(target)] }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: receipt.withNote(probe),
+    ...checkUnnamedAttributes(probe, [{ path: target, declared, select: (state) => state }]),
     diff(state, prior) {
       if (state.type === 'absent')
-        return [
-          { path: 'download file', to: `${formatOwnership(effectiveOwnership(desired, options, prior))} ${version}` },
-        ];
+        return [{ path: 'download file', to: `${formatOwnership(ownershipFor(state, prior))} ${version}` }];
       if (state.type !== 'file') return [typeChange(state, 'file')];
-      const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
-      if (sha256 === false || state.sha256 === sha256) return attributeChanges;
+      const attributeChanges = ownershipChanges(state, ownershipFor(state, prior));
+      if (hasContent(state)) return attributeChanges;
+      if (sha256 === false) return [{ path: 'download from the new URL' }, ...attributeChanges];
       return [{ path: 'sha256', from: abbreviate(state.sha256), to: abbreviate(sha256) }, ...attributeChanges];
     },
     explain: refuseDirectory(target),
-    async apply(host, state) {
+    async apply(host, state, prior) {
+      const desired = ownershipFor(state, prior);
       if (hasContent(state)) return setOwnership(host, target, desired, state);
       const what = `download ${baseName(target)}`;
-      const errors = {
-        ...writeErrors(target),
-        ...fetchErrors(what),
-        ...startErrors(baseName(target)),
-        71: { message: `cannot move the download to ${target}; the path is unchanged`, touched: false },
-      };
-      const script = lines(downloadScript(target, { ...options, start }, desired, headers.length > 0), receipt.write);
-      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout, ...input });
+      const errors = downloadErrors(what, target);
+      const script = lines(
+        downloadScript(target, { ...options, start }, desired, headers !== undefined),
+        receipt.write,
+      );
+      await runWithExitCodes(host, script, errors, { what, timeout: fetchTimeout, ...(headers && { stdin: headers }) });
     },
     evidence: withClaims({ paths: [target], digest: sha256 || '' }, () => [
-      { path: target, type: 'file', ...desired, content: sha256 || undefined },
+      { path: target, type: 'file', ...named, content: sha256 || undefined },
     ]),
     needs: { files: sha256 === false ? [] : [{ urls, sha256 }] },
-  };
+  });
 }
 
-/** Returns the header lines. @throws BadInput */
-function checkRequest(path: string, options: DownloadOptions): readonly string[] {
+const downloadErrors = (what: string, path: string): ExitCodeErrors => ({
+  ...writeErrors(path),
+  ...fetchErrors(what),
+  ...startErrors(baseName(path)),
+  71: { message: `cannot move the download to ${path}; the path is unchanged`, touched: false },
+});
+
+/** Returns the headers as the script reads them. @throws BadInput */
+function checkRequest(path: string, options: DownloadOptions): Secret<string> | undefined {
   const { urls, sha256 } = options;
   if (sha256 === false) checkUrls(`download ${path}`, urls);
   else checkSource(`download ${path}`, { urls, sha256 });
-  const headers = formatHeaders(`download ${path}`, options.headers ?? {});
-  // curl reads such a URL from stdin, as it does the headers.
-  if (headers.length > 0 && urls.some((url) => url.includes('@'))) {
+  const headers = headersInput(`download ${path}`, options.headers ?? {});
+  if (headers !== undefined && urls.some((url) => url.includes('@'))) {
     throw badInput(`download ${path}: headers cannot be combined with an @ in a URL`, {
       fix: 'send credentials in an Authorization header, and write any other @ as %40',
     });
@@ -204,7 +213,7 @@ ${startTempFile(path, start)}`;
 function downloadScript(
   path: string,
   source: FetchSource & { readonly start: StartCommand | undefined },
-  ownership: Ownership,
+  ownership: EffectiveOwnership,
   hasHeaders: boolean,
 ): Script {
   const prefix = baseName(tempPathPrefix(path));

@@ -25,6 +25,7 @@ import { formatMode, hasOwnership } from './ownership.ts';
 import {
   describeType,
   inspectPath,
+  isUnreadable,
   type PathState,
   parsePathState,
   parseWithDirectories,
@@ -109,7 +110,7 @@ export function editResource(kind: string, path: string, name: string, part: Par
     id: `${path}: ${name}`,
     needsRoot: () => toWrite(target),
     probe: textProbe(target),
-    diff: (state) => editChanges(state, desired),
+    diff: (state) => (isUnreadable(state) ? [{ path: 'edit, if it exists' }] : editChanges(state, desired)),
     apply: (host, state) => applyEdit(host, target, desired, state),
     refuse: (state) =>
       encodingError(target, state, part) ?? (isExposed(state) ? refuseFault(secretInPublicFile(path)) : undefined),

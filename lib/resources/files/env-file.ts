@@ -5,7 +5,7 @@ import { composedSecret, type Secret, secret } from '../../core/secret.ts';
 import type { Resource } from '../contract.ts';
 import { parseVariable } from '../exec-options.ts';
 import { envSyntaxes, formatEnvValue } from './env-format.ts';
-import { file } from './file.ts';
+import { fileWithDefaultMode } from './file.ts';
 import type { OwnershipOptions } from './ownership.ts';
 import type { FileState } from './path-probe.ts';
 
@@ -32,7 +32,7 @@ export function envFile(
   options: EnvFileOptions,
 ): Resource<FileState> {
   const title = `envFile ${path}`;
-  const { reader, mode = 0o600, owner, group } = { ...options };
+  const { reader, mode, owner, group } = { ...options };
   const syntax = getOwn(envSyntaxes, reader);
   if (syntax === undefined) {
     throw badInput(`${title}: reader is missing or unknown`, {
@@ -52,5 +52,5 @@ export function envFile(
 
   const text = header + lines.join('');
   const content = parsed.some(({ isHidden }) => isHidden) ? composedSecret(text) : text;
-  return file(path, { content, mode, owner, group });
+  return fileWithDefaultMode(path, { content, mode, owner, group }, 0o600);
 }

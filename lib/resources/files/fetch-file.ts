@@ -7,8 +7,9 @@ import { sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
+import { toRead } from '../needs-root.ts';
 import { formatMode, resolveOwnership } from './ownership.ts';
-import { type FileState, parseFileState } from './path-probe.ts';
+import { type FileState, isMissing, parseFileState } from './path-probe.ts';
 import { pathScript } from './path-script.ts';
 import { absolutePath } from './paths.ts';
 import { defineSafePath, safePathErrors } from './safe-path.ts';
@@ -57,6 +58,7 @@ export function fetch(path: string, options: FetchOptions): Resource<FetchState,
   const resource: Resource<FetchState, string> = {
     kind: 'fetch',
     id: path,
+    needsRoot: () => toRead(source),
     probe: {
       script: pathScript({ path: source, follow: true, checksum: true }),
       parse: (out) => ({ remote: parseFileState(out), local: readLocalCopy(local) }),
@@ -64,7 +66,7 @@ export function fetch(path: string, options: FetchOptions): Resource<FetchState,
     diff({ remote, local: copy }, prior): readonly Change[] {
       // A log may have grown since it was copied.
       if (prior.changed(resource) && copy !== undefined) return [];
-      if (options.ifExists === true && (remote.type === 'absent' || remote.type === 'symlink')) return [];
+      if (options.ifExists === true && (isMissing(remote) || remote.type === 'symlink')) return [];
       if (remote.type !== 'file' || copy === undefined || remote.sha256 !== copy.sha256)
         return [{ path: `copy to ${local}` }];
       return copy.mode === mode

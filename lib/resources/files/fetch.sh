@@ -5,6 +5,7 @@
 
 # fetch PART SHA256 STALL_SECONDS HEADERS URL...
 # Downloads to the file PART, or exits. SHA256 and HEADERS can be empty. The other functions read these four settings.
+# With HEADERS, the caller also defines `curl_with_headers`.
 fetch() {
   local part="$1" expected="$2" stall_seconds="$3" headers="$4"
   shift 4
@@ -99,8 +100,7 @@ run_downloader() {
     # Without -N, curl 7.74 exits with 0 if it cannot write the end of the file.
     set -- -fsSLN --connect-timeout 20 --speed-limit 1000 --speed-time "$stall_seconds" -C - -o "$part"
     if [ -n "$headers" ]; then
-      # Headers can be secret, so they are not arguments of curl.
-      printf '%s\n' "$headers" | curl_attempt curl_url "$url" "$@" -H @-
+      curl_with_headers "$url" "$headers" "$@"
     else
       curl_attempt curl_url "$url" "$@"
     fi

@@ -1,10 +1,12 @@
 import { badInput } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
+import { composedSecret, containsSecret, isSecret, type Secret } from '../../core/secret.ts';
 import { isSha256 } from '../../schema/fields.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { ExitCodeErrors } from '../exit-codes.ts';
 import { defineFetchUrl } from '../fetch-url.ts';
+import { formatHeaders, type HttpHeaders } from '../http-headers.ts';
 import type { Source } from '../needs.ts';
 import { defineRetry, defineTimer, type RetryOptions } from '../transfers/retry.ts';
 
@@ -38,12 +40,26 @@ export function checkSource(what: string, { urls, sha256 }: Source): void {
 }
 
 const defineFetch = shellFile(new URL('./fetch.sh', import.meta.url));
+const defineHeaders = shellFile(new URL('./fetch-headers.sh', import.meta.url));
+
+/** Like curl, it keeps these from other servers even if they are plain text. */
+const ownHeaders = /^(authorization|cookie|host):/i;
+
+/** Returns the stdin of `fetchScript`. A secret header does not follow a redirect to another origin. @throws BadInput */
+export function headersInput(what: string, headers: HttpHeaders): Secret<string> | undefined {
+  const values = Object.values(headers);
+  const rows = formatHeaders(what, headers).map((line, i) => {
+    const isOwn = isSecret(values[i]) || containsSecret(line) || ownHeaders.test(line);
+    return `${isOwn ? 'own' : 'any'} ${line}`;
+  });
+  return rows.length === 0 ? undefined : composedSecret(rows.join('\n'));
+}
 
 /**
  * Downloads to `$part`, which the caller sets, and verifies the checksum. On failure it exits with a code from
  * `fetchErrors`. An interrupted download is resumed, and data with a wrong checksum is discarded. Each failed source is
  * reported on stderr with the reason. `sum_of` remains defined. A source fails after `stallSeconds` below 1000 bytes per
- * second. Without a checksum, nothing is resumed. With `hasHeaders`, it reads request headers from stdin, and needs curl.
+ * second. Without a checksum, nothing is resumed. With `hasHeaders`, it reads `headersInput` from stdin, and needs curl.
  */
 export const fetchScript = (
   { urls, sha256, hasFallback }: FetchSource & RetryOptions,
@@ -55,7 +71,7 @@ ${defineFetchUrl}
 ${defineRetry({ hasFallback })}
 ${defineTimer()}
 ${defineFetch()}
-${hasHeaders ? sh`command -v curl >/dev/null 2>&1 || exit 84` : sh``}
+${hasHeaders ? lines(defineHeaders(), sh`command -v curl >/dev/null 2>&1 || exit 84`) : sh``}
 fetch "$part" ${sha256 || ''} ${stallSeconds} ${hasHeaders ? sh`"$(cat)"` : ''} ${urls}`;
 
 export const fetchErrors = (what: string): ExitCodeErrors => ({

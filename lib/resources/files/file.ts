@@ -2,12 +2,12 @@ import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
-import { isSecret } from '../../core/secret.ts';
+import { containsSecret, isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import type { LocalPath } from '../../local/role-files.ts';
 import { localFile } from '../../local/sources.ts';
 import { withBatchedWrite } from '../batched-write.ts';
-import type { Change, Resource } from '../contract.ts';
+import type { Change, PriorChanges, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
 import { withExistence } from '../subjects/existence.ts';
 import { initialFileSubject } from '../subjects/subject.ts';
@@ -26,12 +26,19 @@ import {
   type Validator,
 } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
+import {
+  type DeclaredOwnership,
+  type EffectiveOwnership,
+  effectiveOwnership,
+  existing,
+  namedOwnership,
+} from './effective-ownership.ts';
+import { hasPrivateKey, withExposureCheck } from './exposure.ts';
+import { checkUnnamedAttributes } from './ignored-attributes.ts';
 import { printAcl } from './kept-attributes.ts';
 import {
-  effectiveOwnership,
   formatOwnership,
   hasOwnership,
-  type Ownership,
   type OwnershipOptions,
   ownershipChanges,
   resolveOwnership,
@@ -62,8 +69,8 @@ export interface CopiedFileOptions extends CommonFileOptions {
 }
 
 /**
- * Manages a regular file's content, owner and mode (default 0644 root:root), and creates missing parent directories. A
- * symlink at the path is replaced and its target is not touched. A directory or device is refused. Hard links to the
+ * Manages a regular file's content, owner and mode, and creates missing parent directories. A new file gets 0644
+ * root:root, and an existing one keeps what is not named. A symlink at the path is replaced and its target is not touched. A directory or device is refused. Hard links to the
  * old file keep the old content. Its extended attributes are kept, and so is its ACL unless the content is a Secret.
  * @throws BadInput if `from` is not a readable file
  * @example
@@ -75,11 +82,28 @@ export interface CopiedFileOptions extends CommonFileOptions {
  * ```
  */
 export function file(path: string, options: FileOptions | CopiedFileOptions): Resource<FileState> {
+  return fileWithDefaultMode(path, options, 0o644);
+}
+
+export function fileWithDefaultMode(
+  path: string,
+  options: FileOptions | CopiedFileOptions,
+  defaultMode: number,
+): Resource<FileState> {
   const target = absolutePath('file', path);
-  const desired = resolveOwnership(options, 0o644);
-  const { content, digest, shown } = resolveContent(path, options, desired.mode);
+  const initial = resolveOwnership(options, defaultMode);
+  const named = namedOwnership(options);
+  const declared: DeclaredOwnership = { ...named, defaultMode };
+  const ownershipFor: FileWrite['ownershipFor'] = (state, prior) =>
+    effectiveOwnership(declared, prior, existing(state, 'file'));
+  const { content, digest, shown } = resolveContent(path, options, initial.mode);
   checkValidator(`file ${path}`, options.validate);
   const isHidden = isSecret(content);
+  const isPublicByDefault = options.mode === undefined && isPublicMode(defaultMode);
+  const mayExposeSecret =
+    isPublicByDefault && shown !== undefined && (hasPrivateKey(shown) || containsSecret(shown.toString()));
+
+  const shownContent = { digest, shown, isHidden: isHidden || mayExposeSecret };
 
   const keepsContent = (state: FileState): boolean =>
     state.type === 'file' && (options.replace === false || state.sha256 === digest);
@@ -87,6 +111,7 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
   const script = pathScript({
     path: target,
     checksum: true,
+    parents: true,
     expected: shown === undefined ? undefined : digest,
     directories: shown !== undefined && mayBeInPrivateDirectory(target),
     extra: isHidden ? printAcl : undefined,
@@ -100,44 +125,55 @@ export function file(path: string, options: FileOptions | CopiedFileOptions): Re
       ...(options.replace === false && { subjects: [initialFileSubject(target)] }),
     }),
     id: path,
-    ...(isHidden && options.mode === undefined && { faults: [{ ...secretInPublicFile(path), at: findCurrentLine() }] }),
+    ...(isHidden && isPublicByDefault && { faults: [{ ...secretInPublicFile(path), at: findCurrentLine() }] }),
     needsRoot: (changes) => toManageFile(target, options, changes),
-    probe: withAccessNotes({ script, parse: parseFileState }, target, desired),
-    diff(state, prior) {
-      if (state.type === 'absent') {
-        const to = formatOwnership(effectiveOwnership(desired, options, prior));
-        if (isHidden) return [{ path: 'create file (secret)', to }];
-        return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown, false) }];
-      }
-      if (state.type === 'symlink' && options.replace === false) return [];
-      if (state.type !== 'file') return [typeChange(state, 'file')];
-
-      const attributeChanges = ownershipChanges(state, effectiveOwnership(desired, options, prior, state));
-      if (keepsContent(state)) return attributeChanges;
-
-      // A private file that becomes public held a secret that has been removed from it.
-      const wasSecret = !isPublicMode(state.mode) && isPublicMode(desired.mode);
-      const aclChanges = state.hasAcl === true ? [{ path: 'remove ACL (secret)' }] : [];
-      if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges, ...aclChanges];
-
-      const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
-      const text = diffText(state.content, shown, isPrivateFile(state, desired.mode));
-      return [{ path: 'content', ...checksums, ...text }, ...attributeChanges];
-    },
-    async apply(host, state) {
+    ...checkUnnamedAttributes(withAccessNotes({ script, parse: parseFileState }, target, initial), [
+      { path: target, declared, select: (state) => state },
+    ]),
+    diff: (state, prior) => listChanges(state, ownershipFor(state, prior), shownContent, options.replace),
+    async apply(host, state, prior) {
+      const desired = ownershipFor(state, prior);
       if (keepsContent(state)) await setOwnership(host, target, { ...desired, backup: options.backup }, state);
       else await atomicWrite(host, target, { ...options, ...desired, content });
     },
     evidence: withClaims({ paths: [target], digest }, () => {
-      if (options.replace === false) return [{ path: target, type: 'file', ...desired, acceptsSymlink: true }];
+      if (options.replace === false) return [{ path: target, type: 'file', ...named, acceptsSymlink: true }];
       const text = isByteStream(content) ? undefined : () => contentToBuffer(content).toString('latin1');
-      const mayBeSecret = isHidden || (shown === undefined && !isPublicMode(desired.mode));
-      return [{ path: target, type: 'file', ...desired, content: digest, text, isSecret: mayBeSecret }];
+      const mayBeSecret = shownContent.isHidden || (shown === undefined && !isPublicMode(initial.mode));
+      return [{ path: target, type: 'file', ...named, content: digest, text, isSecret: mayBeSecret }];
     }),
   };
 
   withExistence(resource, ({ type }) => type !== 'absent');
-  return allowBatching(resource, { target, options, desired, content, shown, keepsContent });
+  if (mayExposeSecret) return withExposureCheck(resource, [target]);
+  return allowBatching(resource, { target, options, ownershipFor, content, shown, keepsContent });
+}
+
+function listChanges(
+  state: FileState,
+  desired: EffectiveOwnership,
+  { digest, shown, isHidden }: Omit<DesiredContent, 'content'> & { readonly isHidden: boolean },
+  replace = true,
+): readonly Change[] {
+  if (state.type === 'absent') {
+    const to = formatOwnership(desired);
+    if (isHidden) return [{ path: 'create file (secret)', to }];
+    return [{ path: 'create file', to, ...diffText(Buffer.alloc(0), shown, false) }];
+  }
+  if (state.type === 'symlink' && !replace) return [];
+  if (state.type !== 'file') return [typeChange(state, 'file')];
+
+  const attributeChanges = ownershipChanges(state, desired);
+  if (!replace || state.sha256 === digest) return attributeChanges;
+
+  // A private file that becomes public held a secret that has been removed from it.
+  const wasSecret = !isPublicMode(state.mode) && isPublicMode(desired.mode);
+  const aclChanges = state.hasAcl === true ? [{ path: 'remove ACL (secret)' }] : [];
+  if (isHidden || wasSecret) return [{ path: 'content differs (secret)' }, ...attributeChanges, ...aclChanges];
+
+  const checksums = { from: `sha256 ${state.sha256?.slice(0, 12)}`, to: `sha256 ${digest.slice(0, 12)}` };
+  const text = diffText(state.content, shown, isPrivateFile(state, desired.mode));
+  return [{ path: 'content', ...checksums, ...text }, ...attributeChanges];
 }
 
 function resolveContent(path: string, options: FileOptions | CopiedFileOptions, mode: number): DesiredContent {
@@ -150,13 +186,13 @@ function resolveContent(path: string, options: FileOptions | CopiedFileOptions, 
 interface FileWrite extends Pick<DesiredContent, 'content' | 'shown'> {
   readonly target: string;
   readonly options: CommonFileOptions;
-  readonly desired: Ownership;
+  readonly ownershipFor: (state: FileState, prior: PriorChanges) => EffectiveOwnership;
   readonly keepsContent: (state: FileState) => boolean;
 }
 
 function allowBatching(
   resource: Resource<FileState>,
-  { target, options, desired, content, shown, keepsContent }: FileWrite,
+  { target, options, ownershipFor, content, shown, keepsContent }: FileWrite,
 ): Resource<FileState> {
   // A validator may read other files, and take any time.
   if (isByteStream(content) || options.validate !== undefined) return resource;
@@ -166,9 +202,10 @@ function allowBatching(
     describe(state, prior) {
       if (state.type !== 'absent' && state.type !== 'file') return undefined;
 
+      const desired = ownershipFor(state, prior);
       const checks = {
         isAsProbed: hasState(target, state),
-        isConverged: hasOwnership(target, effectiveOwnership(desired, options, prior)),
+        isConverged: hasOwnership(target, desired),
       };
       const ownership = { ...desired, backup: options.backup };
       if (keepsContent(state)) return { ...checks, command: { script: setOwnershipScript(target, ownership, state) } };

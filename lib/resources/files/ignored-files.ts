@@ -1,6 +1,8 @@
 // The files that programs skip when they read a directory of configuration, usually without a message.
 
+import { fault } from '../../core/faults.ts';
 import { memoize } from '../../core/memoize.ts';
+import type { Remark } from '../note-ids.ts';
 import type { Claims, PathClaim } from './claims.ts';
 import { formatMode } from './ownership.ts';
 import { baseName, parentDir } from './paths.ts';
@@ -42,10 +44,12 @@ const withoutBits =
 const isRoot = (name = 'root'): boolean => name === 'root' || name === '0';
 
 const ownedByRoot: Check = (_name, { owner }) =>
-  isRoot(owner) ? undefined : [`it belongs to ${owner}`, 'make root its owner'];
+  isRoot(owner) ? undefined : [`it belongs to ${owner}`, "set owner: 'root'"];
+
+const notExecutable = 'it is not executable';
 
 const executable: Check = (_name, { mode }) =>
-  mode === undefined || (mode & 0o111) !== 0 ? undefined : ['it is not executable', 'use mode 0o755'];
+  mode === undefined || (mode & 0o111) !== 0 ? undefined : [notExecutable, 'use mode 0o755'];
 
 /** sudo accepts a group-writable file only for root's group. */
 const sudoMode: Check = (name, claim) => withoutBits(isRoot(claim.group) ? 0o002 : 0o022, 0o440)(name, claim);
@@ -100,10 +104,10 @@ const readers: readonly Reader[] = [
     family: 'rhel',
     checks: [nameIs(/^#|(~|\.rpm(new|orig|save))$/, backupName), withoutBits(0o7111, 0o644)],
   },
-  { program: 'run-parts', directory: cronScripts, checks: [visible, executable] },
-  { program: 'run-parts', directory: cronScripts, family: 'debian', checks: [runPartsName] },
+  { program: 'cron', directory: cronScripts, checks: [visible, executable] },
+  { program: 'cron', directory: cronScripts, family: 'debian', checks: [runPartsName] },
   {
-    program: 'run-parts',
+    program: 'cron',
     directory: cronScripts,
     family: 'rhel',
     checks: [nameIs(/([~,]|,v|\.(cfsaved|swp|rpm(new|orig|save)))$/, backupName)],
@@ -151,30 +155,39 @@ const findProblem = ({ checks }: Reader, name: string | undefined, claim: PathCl
   checks.map((check) => check(name, claim)).find(Boolean);
 
 /** Files that are not meant to be read. */
-const placeholder = /^(README(\.\w+)?|\.(placeholder|keep|gitkeep|gitignore))$/;
+const placeholder = /^(README(\.\w+)?|\.(placeholder|keep|gitkeep|gitignore))$|\.(disabled|bak|example)$/;
+
+/** The directories of the other programs often hold files that a setting refers to, such as the keys of sshd. */
+const strictPrograms = new Set(['sudo', 'cron', 'logrotate', 'apt', 'dnf', 'sysctl', 'modprobe', 'udev', 'systemd']);
+
+/** What a repository, unit or rule refers to, and may lie beside it. */
+const companions =
+  /\/(sources\.list\.d|yum\.repos\.d|rules\.d|systemd\/.*)\/(RPM-GPG-KEY[^/]*|[^/]*\.(asc|gpg|key|psk|pem|crt|env|sh))$/;
+
+export const hasReader = (path: string): boolean => readersOf(parentDir(path)).length > 0;
 
 /**
- * Returns a note for each claimed file that its reader will skip. If the OS family is not known, the notes about
- * Debian's programs say so, and those about RHEL's are left out.
+ * Returns a fault for each claimed file that its reader will skip, or a note if that may be intended. If the OS family
+ * is not known, Debian's programs give notes that say so, and RHEL's are left out.
  */
-export function describeIgnoredFiles(claims: Claims, family?: string): readonly string[] {
-  const notes: string[] = [];
-  for (const claim of claims.values()) {
-    const note = describeIgnoredFile(claim, family);
-    if (note !== undefined) notes.push(note);
-  }
-  return notes;
-}
+export const describeIgnoredFiles = (claims: Claims, family?: string): readonly Remark[] =>
+  [...claims.values()].flatMap((claim) => describeIgnoredFile(claim, family));
 
-function describeIgnoredFile(claim: PathClaim, family: string | undefined): string | undefined {
+export function describeIgnoredFile(claim: PathClaim, family?: string, checksName = true): readonly Remark[] {
   const { path, type } = claim;
-  if (type === undefined || type === 'absent' || type === 'directory') return undefined;
+  if (type === undefined || type === 'absent' || type === 'directory') return [];
+
   for (const reader of readersOf(parentDir(path))) {
     const name = baseName(path);
     if (placeholder.test(name) || ![undefined, family ?? 'debian'].includes(reader.family)) continue;
-    const [reason, fix] = findProblem(reader, type === 'existing' ? undefined : name, claim) ?? [];
-    const where = family === undefined && reader.family !== undefined ? ' on Debian and Ubuntu' : '';
-    if (reason !== undefined) return `${reader.program} ignores ${path}${where}, because ${reason}; ${fix}`;
+    const [reason, fix] = findProblem(reader, type === 'existing' || !checksName ? undefined : name, claim) ?? [];
+    if (reason === undefined) continue;
+
+    const isFamilyAssumed = family === undefined && reader.family !== undefined;
+    const message = `${reader.program} ignores ${path}${isFamilyAssumed ? ' on Debian and Ubuntu' : ''}, because ${reason}`;
+    const disablesScript = type === 'existing' && reason === notExecutable;
+    const isFault = strictPrograms.has(reader.program) && !isFamilyAssumed && !disablesScript && !companions.test(path);
+    return [isFault ? fault('ignored-file', { message, fix }) : { id: 'ignored-file', text: `${message}; ${fix}` }];
   }
-  return undefined;
+  return [];
 }

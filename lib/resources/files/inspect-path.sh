@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints the state of the path `$p`. `pathScript` in path-script.ts describes the output.
 #
-# The caller defines the functions of safe-path.sh, and these:
+# The caller defines the functions of safe-path.sh and parents.sh, and these:
 #   report_untrusted   Prints `$untrusted`, and exits.
 #   stat_format        A variable with the format for stat.
 #   max_diff_bytes     A variable with the size of the largest file whose content is printed.
@@ -9,10 +9,10 @@
 #
 # shellcheck disable=SC2154 # The caller and safe-path.sh set variables.
 
-# inspect_path READ FOLLOW
+# inspect_path READ FOLLOW PARENTS
 # Each argument is a word or empty. It exits, unless READ is set and the path is a regular file. `$p` is then safe to read.
 inspect_path() {
-  local reads="$1" follows="$2" found
+  local reads="$1" follows="$2" with_parents="$3" full_path="$p" found
 
   # Enter the directory of the path or, with FOLLOW, that of its target. A dangling link is not followed.
   if [ "$follows" ] && [ -e "$p" ]; then
@@ -20,12 +20,13 @@ inspect_path() {
   else
     entry=${p##*/}
     enter_dir "${p%/*}"
-  fi || { [ $? = 67 ] && report_untrusted; echo absent; exit; }
+  fi || { [ $? = 67 ] && report_untrusted; report_missing "$full_path"; }
   p=./$entry
 
   # These cases need no open file.
   if [ -h "$p" ]; then echo symlink; exec readlink "$p"; fi
-  if [ ! -e "$p" ]; then echo absent; exit; fi
+  if [ ! -e "$p" ]; then report_missing "$full_path"; fi
+  if [ "$with_parents" ] && [ -O / ] && [ ! -O "$p" ]; then print_parents; fi
   if [ ! "$reads" ]; then stat -c "$stat_format" "$p"; exit; fi
 
   # One process prints a line for the directory and one for the path. The mode of a regular file starts with 8.
@@ -45,6 +46,20 @@ inspect_path() {
     stat -L -c "$stat_format" "$file" || exit
   fi
   p=$file
+}
+
+# report_missing PATH
+report_missing() {
+  if is_hidden "$1"; then echo unreadable; else echo absent; fi
+  exit
+}
+
+# is_hidden PATH
+# Succeeds if a path that was not found is below a directory that the user cannot enter.
+is_hidden() {
+  local above="$1"
+  while [ "$above" ] && [ ! -e "$above" ]; do above=${above%/*}; done
+  [ -d "$above" ] && [ ! -x "$above" ]
 }
 
 # print_checksum EXPECTED

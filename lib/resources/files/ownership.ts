@@ -2,7 +2,7 @@ import { badInput } from '../../core/errors.ts';
 import { checkHostData } from '../../core/host-data.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { isWithoutRoot } from '../../script/state-dir.ts';
-import type { Change, PriorChanges } from '../contract.ts';
+import type { Change } from '../contract.ts';
 
 /** The desired attributes of a file or directory. */
 export interface Ownership {
@@ -22,28 +22,21 @@ export interface Attributes extends Ownership {
 export interface OwnershipOptions {
   /** The permission bits as an octal number, such as 0o640. */
   readonly mode?: number | undefined;
-  /** A name or numeric id. Default: root, or without root the login user. */
+  /** A name or numeric id. By default, an existing path keeps its owner, and a new one belongs to root. */
   readonly owner?: string | undefined;
   /** A name or numeric id. */
   readonly group?: string | undefined;
 }
 
-/** Applies the defaults. @throws like `validateOwnership` */
+/** Applies the defaults of a new path. @throws like `validateOwnership` */
 export function resolveOwnership(options: OwnershipOptions, mode: number): Ownership {
   validateOwnership(options);
   return { mode: options.mode ?? mode, owner: options.owner ?? 'root', group: options.group ?? 'root' };
 }
 
-/** Returns what to compare. Without root, the defaults do not apply to a path that is new or the login user's own. */
-export function effectiveOwnership(
-  desired: Ownership,
-  { owner, group }: OwnershipOptions,
-  { unprivilegedUid }: Pick<PriorChanges, 'unprivilegedUid'>,
-  current?: Attributes,
-): OwnershipOptions & Pick<Ownership, 'mode'> {
-  const isOwn = unprivilegedUid !== undefined && (current?.uid ?? unprivilegedUid) === unprivilegedUid;
-  return isOwn ? { mode: desired.mode, owner, group } : desired;
-}
+/** Built-in roles name all attributes, so that a run repairs each. Spread one of these first: `{ ...rootFile, content }`. */
+export const rootFile: Ownership = { mode: 0o644, owner: 'root', group: 'root' };
+export const rootDirectory: Ownership = { ...rootFile, mode: 0o755 };
 
 /** @throws BadInput for a mode that is invalid for chmod(2) or was meant to be octal, and for an impossible name */
 export function validateOwnership({ mode, owner, group }: OwnershipOptions): void {

@@ -4,12 +4,23 @@ import type { Attributes } from './ownership.ts';
 import { type PathQuery, pathScript } from './path-script.ts';
 import { throwIfUntrusted } from './safe-path.ts';
 
+export type ParentDirectory = Pick<Attributes, 'mode' | 'uid'>;
+
 export interface Node extends Attributes {
   readonly type: 'file' | 'directory' | 'device, socket or pipe';
   /** Set if the probe has read the directories above a file, and other users cannot enter one of them. */
   readonly isInPrivateDirectory?: true;
+  /** For a query with `parents`: the directories above it, from the nearest. Missing if only root can have created it. */
+  readonly parents?: readonly ParentDirectory[];
 }
-type AbsentOrLink = { readonly type: 'absent' } | { readonly type: 'symlink'; readonly target: string };
+
+interface Absent {
+  readonly type: 'absent';
+  /** Set if the login user cannot enter a directory above the path, which may therefore exist. */
+  readonly isUnreadable?: true;
+}
+
+type AbsentOrLink = Absent | { readonly type: 'symlink'; readonly target: string };
 
 /** The state of a path. Symlinks are never followed. */
 export type PathState = AbsentOrLink | Node;
@@ -21,7 +32,7 @@ export type PathState = AbsentOrLink | Node;
 export const inspectPath = (path: string, extra?: Script): Script => pathScript({ path, extra });
 
 /** Reads the state of a path. With `follow`, that of the target of a trusted symlink. */
-export const pathProbe = (query: Pick<PathQuery, 'path' | 'follow'>): Probe<PathState> => ({
+export const pathProbe = (query: Pick<PathQuery, 'path' | 'follow' | 'parents'>): Probe<PathState> => ({
   script: pathScript(query),
   parse: (out) => parsePathState(out).state,
 });
@@ -36,9 +47,21 @@ export function parsePathState(out: Buffer): { readonly state: PathState; readon
   const head = out.toString('utf8', 0, end);
   const rest = out.subarray(end + 1);
   if (head === 'absent') return { state: { type: 'absent' }, rest };
+  if (head === 'unreadable') return { state: { type: 'absent', isUnreadable: true }, rest };
   if (head === 'symlink') return { state: { type: 'symlink', target: rest.toString().replace(/\n$/, '') }, rest };
-  return { state: parseStatLine(head), rest };
+
+  const [, parents, stat = head] = /^parents ([^/]*)\/(.*)$/.exec(head) ?? [];
+  return { state: { ...parseStatLine(stat), ...(parents !== undefined && { parents: parseParents(parents) }) }, rest };
 }
+
+/** Parses the output of `print_parents` in parents.sh. */
+export const parseParents = (text: string): readonly ParentDirectory[] =>
+  [...text.matchAll(/([\da-f]+):(\d+)/g)].map(([, mode = '', uid = '']) => ({ mode: Number.parseInt(mode, 16), uid }));
+
+export const isUnreadable = (state: PathState): boolean => state.type === 'absent' && state.isUnreadable === true;
+
+/** Whether the path is known not to exist. */
+export const isMissing = (state: PathState): boolean => state.type === 'absent' && !isUnreadable(state);
 
 const typeBits = 0o170000;
 const types = new Map<number, Node['type']>([

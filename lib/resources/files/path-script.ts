@@ -22,6 +22,8 @@ export interface PathQuery {
   readonly expected?: string | undefined;
   /** Prints `directory HEX_MODE` for each one above a regular file, and `content`, before the checksum and `extra`. */
   readonly directories?: boolean;
+  /** Precedes the `statFormat` line with the output of `print_parents`, if another user may have created the path. */
+  readonly parents?: boolean;
   /** Runs last for a regular file, which it reads as `$p`. */
   readonly extra?: Script | undefined;
   /** Runs first, and prints something else than the state of the path. */
@@ -30,8 +32,8 @@ export interface PathQuery {
 
 const queriesByScript = new WeakMap<Script, PathQuery>();
 
-const toKey = ({ path, follow, checksum, expected, directories, extra, before }: PathQuery): string =>
-  [path, follow, checksum, expected, directories, extra?.text, before?.text].join('\0');
+const toKey = ({ path, follow, checksum, expected, directories, parents, extra, before }: PathQuery): string =>
+  [path, follow, checksum, expected, directories, parents, extra?.text, before?.text].join('\0');
 
 /** Whether a directory above the path may keep other users out. All can enter / and /etc. */
 export const mayBeInPrivateDirectory = (path: string): boolean => !/^(?:\/etc)?\/[^/]*$/.test(path);
@@ -40,7 +42,7 @@ export const mayBeInPrivateDirectory = (path: string): boolean => !/^(?:\/etc)?\
 export const pathQueryOf = (script: Script): PathQuery | undefined => queriesByScript.get(script);
 
 /**
- * Builds a probe that prints `absent`, or `symlink` and the target, or `untrusted` and the reason, or a `statFormat`
+ * Builds a probe that prints `absent` or `unreadable`, or `symlink` and the target, or `untrusted` and the reason, or a `statFormat`
  * line and what the query asks for. Such probes are combined when they share a round trip. Hosts with the same query
  * share one script, because the engine looks probes up by their text.
  */
@@ -55,12 +57,14 @@ export const pathScript: (query: PathQuery) => Script = memoize(
 );
 
 const defineInspectFunctions = shellFile(new URL('./inspect-path.sh', import.meta.url));
+export const defineParents: () => Script = shellFile(new URL('./parents.sh', import.meta.url));
 const defineTableFunctions = shellFile(new URL('./path-tables.sh', import.meta.url));
 
 /** Defines the functions of inspect-path.sh, and what they need. */
 const defineInspect = (): Script =>
   lines(
     defineSafePath(),
+    defineParents(),
     defineInspectFunctions(),
     sh`report_untrusted() ${reportUntrusted}`,
     sh`nl=${'\n'} stat_format=${statFormat} max_diff_bytes=${maxDiffBytes}`,
@@ -75,10 +79,11 @@ while [ -d "$up/.." ] && ! [ "$up/.." -ef "$up" ]; do up=$up/..; [ "$up" -ef / ]
 stat -c 'directory %f' "$@" 2>/dev/null || echo directory 0; echo content
 `;
 
-function inspect({ path, follow = false, checksum = false, expected = '', directories, extra }: PathQuery): Script {
+function inspect(query: PathQuery): Script {
+  const { path, follow = false, checksum = false, expected = '', directories, parents = false, extra } = query;
   const above = directories === true ? printDirectories : sh``;
   return sh`p=${path}
-inspect_path ${checksum || extra !== undefined ? 'read' : ''} ${follow ? 'follow' : ''}
+inspect_path ${checksum || extra !== undefined ? 'read' : ''} ${follow ? 'follow' : ''} ${parents ? 'parents' : ''}
 ${checksum ? sh`${above}print_checksum ${expected}` : sh``}
 ${checksum ? sh`` : above}${extra ?? sh``}`;
 }

@@ -64,8 +64,12 @@ listed() {
     return
   fi
 
+  if [ ! -e "$p" ]; then
+    ! is_hidden "$p"
+    return
+  fi
+
   # A path that exists needs a line in `stats`.
-  [ -e "$p" ] || return 0
   case $stats in *"//$p$nl"*) ;; *) return 1 ;; esac
 
   # A regular file may also need one in `sums`.

@@ -20,6 +20,12 @@ is_package_default() {
     rpm -qf --dump "$1" | grep -F "$1 " | grep -qF " $2 "
 }
 
+# name_copy DIRECTORY PATH
+# Prints the path of a file's copy. The time of its last change gives that the same name in every run.
+name_copy() {
+  printf '%s%s.%s\n' "$1" "$2" "$(date -u -d "@$(stat -L -c %Z "$2")" +%Y%m%dT%H%M%SZ)"
+}
+
 # Prints `foreign SHA256 kept|new PATH//COPY` for each of these files that is somebody's work.
 print_foreign() {
   local path='' sum='' copy='' state=''
@@ -27,8 +33,7 @@ print_foreign() {
     if [ ! -f "$path" ] || [ ! -s "$path" ] || has_header "$path"; then continue; fi
     sum=$(sha256sum <"$path") || return
     if is_package_default "$path" "${sum%% *}" 2>/dev/null; then continue; fi
-    # The time of the file's last change gives the copy the same name in every run.
-    copy=${copies:?}$path.$(date -u -d "@$(stat -L -c %Z "$path")" +%Y%m%dT%H%M%SZ)
+    copy=$(name_copy "${copies:?}" "$path")
     if [ -f "$copy" ]; then state=kept; else state=new; fi
     printf 'foreign %s %s %s//%s\n' "${sum%% *}" "$state" "$path" "$copy"
   done

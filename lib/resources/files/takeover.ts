@@ -34,7 +34,7 @@ export interface ForeignFile {
 }
 
 export const copiesDir = `${rootStateDir}/replaced`;
-const defineFunctions = shellFile(new URL('./takeover.sh', import.meta.url));
+export const defineTakeover: () => Script = shellFile(new URL('./takeover.sh', import.meta.url));
 
 /**
  * Protects existing files that are neither konverge's nor a package's unchanged default. It refuses the host
@@ -134,7 +134,7 @@ function probeScript({ of, supersedes = sh``, isOwn = sh`false` }: TakeoverOptio
   const setup = sh`copies=${statePath(copiesDir)} start_records=${statePath(startRecordDir)}
 is_own() ( ${isOwn}
 )`;
-  return named('takeover', lines(defineFunctions(), setup, ...checks));
+  return named('takeover', lines(defineTakeover(), setup, ...checks));
 }
 
 /** Leaves out the files that already have their desired content. */

@@ -5,8 +5,8 @@ import { trimTrailingSlashes } from '../../core/paths.ts';
 import type { LocalEntry } from '../../local/local-tree.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
-import { type Node, parseStatLine } from './path-probe.ts';
-import { statFormat } from './path-script.ts';
+import { type Node, type ParentDirectory, parseParents, parseStatLine } from './path-probe.ts';
+import { defineParents, statFormat } from './path-script.ts';
 import { defineSafePath, reportUntrusted, throwIfUntrusted } from './safe-path.ts';
 import { stagingName } from './staging.ts';
 import { fromByteString } from './text-lines.ts';
@@ -16,6 +16,8 @@ export type TreeNode = (Node & { readonly sha256?: string }) | { readonly type: 
 export interface TreeState {
   /** The entries of the source that exist on the host, by relative path. The destination itself is `.`. */
   readonly nodes: ReadonlyMap<string, TreeNode>;
+  /** The destination and the directories above it. */
+  readonly parents?: readonly ParentDirectory[];
   /** With `prune`: all paths on the host, as byte strings, except those inside excluded directories. */
   readonly found: readonly string[];
   /** Whether an interrupted run has left its temporary files. */
@@ -70,8 +72,10 @@ each_dir() { ${lines(...visits)}
   enter_dir "$root"
 }
 ${defineActions}
+${defineParents()}
 each_dir :
 echo directory
+[ ! -O / ] || { print_parents; echo; }
 [ ! -e ./${stagingName} ] || echo leftovers
 each_dir list_entries | xargs -0 -r stat -c ${`stat ${statFormat}//%n`} || exit
 each_dir list_files | xargs -0 -r sha256sum || exit
@@ -104,9 +108,23 @@ function parseTree(out: Buffer): TreeState {
   const found = text.slice(end + '\nfound\n'.length).split('\0');
   return {
     nodes: parseNodes(rows),
+    parents: parseParents(rows.find((row) => row.startsWith('parents ')) ?? ''),
     found: found.slice(0, -1).map((path) => path.slice('./'.length)),
     hasLeftovers: rows.includes('leftovers'),
   };
+}
+
+/** Returns the state of an entry, with the directories above it if it is a file of another user than root. */
+export function nodeAt({ nodes, parents = [] }: TreeState, path: string): TreeNode | undefined {
+  const node = nodes.get(path);
+  if (node?.type !== 'file' || node.uid === '0') return node;
+
+  const inner: ParentDirectory[] = [];
+  for (let dir = posix.dirname(path); dir !== '.'; dir = posix.dirname(dir)) {
+    const parent = nodes.get(dir);
+    if (parent?.type === 'directory') inner.push(parent);
+  }
+  return { ...node, parents: [...inner, ...parents] };
 }
 
 const notADirectory: TreeNode = { type: 'file', mode: 0, uid: '', gid: '', owner: '', group: '' };

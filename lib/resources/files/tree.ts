@@ -1,11 +1,14 @@
 import { isUtf8 } from 'node:buffer';
 import { posix } from 'node:path';
 import { badInput, refused } from '../../core/errors.ts';
-import { type LocalEntry, localTree } from '../../local/local-tree.ts';
+import { memoize } from '../../core/memoize.ts';
+import { groupBy } from '../../core/objects.ts';
+import { localTree } from '../../local/local-tree.ts';
 import type { LocalPath } from '../../local/role-files.ts';
+import type { LocalFile } from '../../local/sources.ts';
 import { systemDirectories } from '../../schema/system-directories.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Change, Resource, Subject, Writer } from '../contract.ts';
+import type { Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toWriteIn } from '../needs-root.ts';
@@ -14,26 +17,27 @@ import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { transferTimeout } from './atomic-write.ts';
 import { type PathClaim, type PathFacts, withClaims } from './claims.ts';
+import { namedOwnership } from './effective-ownership.ts';
+import { hasPrivateKey, withExposureCheck } from './exposure.ts';
+import { checkUnnamedAttributes, type ManagedFile } from './ignored-attributes.ts';
 import {
   chownAndChmod,
-  effectiveOwnership,
-  type Ownership,
+  chownArgument,
   type OwnershipOptions,
-  ownershipChanges,
   resolveOwnership,
   setOwners,
   updateOwnership,
   withSearchBits,
 } from './ownership.ts';
-import { describeType } from './path-probe.ts';
 import { maxDiffBytes } from './path-script.ts';
 import { absolutePath } from './paths.ts';
 import { removal } from './removal.ts';
 import { beginStaging, requireProgram, stagingErrors, stagingName } from './staging.ts';
 import { tarStream } from './tar-stream.ts';
-import { fromByteString, toByteString } from './text-lines.ts';
-import { exclusionMatcher, groupByDirectory, type TreeNode, type TreeState, treeProbe } from './tree-probe.ts';
-import { type TreeSteps, undoTree } from './tree-undo.ts';
+import { fromByteString } from './text-lines.ts';
+import { type DesiredTree, declaredOwnership, ownershipOf, planTree, type TreePlan } from './tree-plan.ts';
+import { exclusionMatcher, groupByDirectory, nodeAt, type TreeState, treeProbe } from './tree-probe.ts';
+import { undoTree } from './tree-undo.ts';
 
 export interface TreeOptions {
   /** The directory on the controller whose entries are copied. A relative path starts in the role's `files/`. */
@@ -44,11 +48,11 @@ export interface TreeOptions {
   readonly exclude?: readonly string[];
   /** Copies a symlink in the source as a symlink (the default), or as what it points to. */
   readonly links?: 'preserve' | 'follow';
-  /** The mode of files. An executable file also gets `x` where it has `r`. Default: 0644. */
+  /** The mode of files. An executable file also gets `x` where it has `r`. By default, a new file gets 0644. */
   readonly mode?: number;
   /** By default, a new directory gets the mode of an executable file, and an existing one keeps its mode. */
   readonly directoryMode?: number;
-  /** A name or numeric id. By default, files and new directories belong to root, and existing directories stay. */
+  /** A name or numeric id. By default, new paths belong to root, and existing ones keep their owner. */
   readonly owner?: string;
   readonly group?: string;
 }
@@ -76,18 +80,19 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     isExcluded,
     followLinks: links === 'follow',
   });
-  const desired: DesiredTree = { ...ownership, dest, entries, prune, isExcluded };
+  const named = namedOwnership(options);
+  const desired: DesiredTree = { ...ownership, named, dest, entries, prune, isExcluded };
   // Only with `prune` does the mtime of a directory show a change of this resource, a removal.
   const watched = entries
     .filter(({ type }) => prune || type !== 'directory')
     .map((entry) => posix.join(dest, entry.path));
 
-  return {
+  const resource: Resource<TreeState> = {
     ...kindWithTraits('tree', { paths: 'sync', needsStamp: true, subjects: listSubjects(desired) }),
     id: path,
     faults,
     needsRoot: () => toWriteIn(dest, options),
-    probe: treeProbe(dest, { entries, prune, exclude }),
+    ...checkUnnamedAttributes(treeProbe(dest, { entries, prune, exclude }), listFiles(desired)),
     diff: (state, { unprivilegedUid }) => planTree({ ...desired, unprivilegedUid }, state).changes,
     apply: (host, state, { unprivilegedUid }) => applyTree(host, { ...desired, unprivilegedUid }, state),
     evidence: withClaims(evidenceOf([digest, ownership, prune], prune ? [dest, ...watched] : watched), () =>
@@ -95,6 +100,31 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     ),
     ...undoneBy((state: TreeState) => undoTree(dest, planTree(desired, state), state)),
   };
+  return withExposureCheck(resource, listPrivateKeys(desired));
+}
+
+const listFiles = (desired: DesiredTree): readonly ManagedFile<TreeState>[] =>
+  desired.entries
+    .filter((entry) => entry.type === 'file')
+    .map((entry) => ({
+      path: posix.join(desired.dest, entry.path),
+      declared: declaredOwnership(entry, desired),
+      select: (state) => nodeAt(state, entry.path),
+    }));
+
+/** Each source is searched once, however many hosts and passes use it. */
+const searchSource = memoize(
+  (file: LocalFile) => ({ isPrivateKey: file.size <= maxDiffBytes && hasPrivateKey(file.read()) }),
+  ({ sha256 }) => sha256,
+  100_000,
+);
+
+/** Lists the private keys that would get the default mode in a directory that all can enter. */
+function listPrivateKeys({ dest, entries, named, newDirectories }: DesiredTree): readonly string[] {
+  if (named.mode !== undefined || (newDirectories.mode & 0o001) === 0) return [];
+  return entries.flatMap((entry) =>
+    entry.type === 'file' && searchSource(entry.file).isPrivateKey ? posix.join(dest, entry.path) : [],
+  );
 }
 
 /** Configuration is in force as long as it exists. Other trees are often releases, whose old files are meant to stay. */
@@ -120,7 +150,8 @@ function listClaims(desired: DesiredTree): readonly PathClaim[] {
     if (entry.type === 'symlink') return { path, type: 'symlink', content: entry.target };
     const { file } = entry;
     const text = file.size > maxDiffBytes ? undefined : () => file.read().toString('latin1');
-    return { path, type: 'file', ...desired.files, mode: modeOf(entry, desired), content: file.sha256, text };
+    const { mode, owner, group } = declaredOwnership(entry, desired);
+    return { path, type: 'file', mode, owner, group, content: file.sha256, text };
   });
   return [{ ...directory(dest), below: prune ? below : undefined }, ...claims];
 }
@@ -152,13 +183,26 @@ async function applyTree(host: Writer, desired: DesiredTree, state: TreeState): 
       fix: 'inspect the path, then move it, remove it with absent(), or set prune: true to replace it',
     });
   }
-  const stdin = tarStream(plan.send.map((entry) => ({ ...entry, mode: modeOf(entry, desired) })));
+  const sent = plan.send.map((entry) => ({ ...entry, ...ownershipOf(entry, nodeAt(state, entry.path), desired) }));
+  const stdin = tarStream(sent);
   const options = { stdin, what: `copy files to ${dest}`, timeout: transferTimeout(stdin.size) };
-  await runWithExitCodes(host, applyScript(desired, plan, !state.nodes.has('.')), exitCodeErrors(dest), options);
+  const replacing = sent.filter(({ path }) => state.nodes.has(path));
+  const script = applyScript(desired, plan, !state.nodes.has('.'), keepOwners(replacing));
+  await runWithExitCodes(host, script, exitCodeErrors(dest), options);
+}
+
+/** Gives the new versions of existing files their owners. */
+function keepOwners(files: readonly (OwnershipOptions & { readonly path: string })[]): Script {
+  const byOwners = [...groupBy(files, chownArgument)].filter(([owners]) => owners !== '');
+  const commands = byOwners.map(
+    ([owners, members]) =>
+      sh`(cd "$new" && printf './%s\0' ${members.map(({ path }) => path)} | xargs -0 chown -h -- ${owners}) || exit 74`,
+  );
+  return lines(...commands);
 }
 
 // `cat` waits for the end of the stream, which only comes if the controller has sent all of it unchanged.
-function applyScript(desired: DesiredTree, plan: TreePlan, isNew: boolean): Script {
+function applyScript(desired: DesiredTree, plan: TreePlan, isNew: boolean, setKeptOwners: Script): Script {
   const removals = [...groupByDirectory(plan.remove)].map(
     ([dir, names]) => sh`prune ${byteWord(dir)} ${names.map(byteWord).reduce((all, word) => sh`${all} ${word}`)}`,
   );
@@ -173,6 +217,7 @@ ${desired.prune ? sh`! is_system || exit 68` : sh``}
 ${isNew ? sh`is_system || ${chownAndChmod(desired.newDirectories, sh`.`)} || exit 74` : sh``}
 ${plan.send.length === 0 ? sh`:` : extract} && cat >/dev/null || exit 71
 ${setOwners(desired.files, sh`"$new"`, ['-hR'])} || exit 74
+${setKeptOwners}
 ${defineSteps}
 ${desired.prune ? sh`` : sh`merge check "$new" "$dest" || exit`}
 ${lines(...removals)}
@@ -220,94 +265,3 @@ const exitCodeErrors = (dest: string): ExitCodeErrors => ({
   },
   77: { message: `cannot prune ${dest}`, fix: 'unmount what is mounted there, or list it in `exclude`' },
 });
-
-interface DesiredTree {
-  readonly dest: string;
-  readonly entries: readonly LocalEntry[];
-  readonly files: Ownership;
-  readonly newDirectories: Ownership;
-  /** Only what was asked for: a default must not open up a directory that is already there. */
-  readonly existingDirectories: OwnershipOptions;
-  readonly unprivilegedUid?: string | undefined;
-  readonly prune: boolean;
-  readonly isExcluded: (path: string) => boolean;
-}
-
-interface TreePlan extends TreeSteps {
-  readonly changes: readonly Change[];
-  /** The paths that have the wrong type and may not be removed. */
-  readonly conflicts: readonly string[];
-}
-
-const modeOf = (entry: LocalEntry, { files, newDirectories }: DesiredTree): number => {
-  if (entry.type === 'file') return entry.isExecutable ? withSearchBits(files.mode) : files.mode;
-  return entry.type === 'directory' ? newDirectories.mode : 0o777;
-};
-
-/** Compares the source with the host. Pure. */
-function planTree(desired: DesiredTree, state: TreeState): TreePlan {
-  const { extra, kept } = findExtra(desired, state);
-  const changes: Change[] = extra.map((path) => ({ path: `remove ${fromByteString(path)}` }));
-  const send: LocalEntry[] = [];
-  const remove = [...extra];
-  const adjust: string[] = [];
-  const conflicts: string[] = [];
-
-  for (const entry of [{ path: '.', type: 'directory' } as const, ...desired.entries]) {
-    const node = state.nodes.get(entry.path);
-    const differences = compareEntry(entry, node, desired);
-    if (differences.length === 0) continue;
-    changes.push(...differences);
-
-    const isDirectory = entry.type === 'directory';
-    if (isDirectory && node?.type === 'directory') {
-      adjust.push(entry.path);
-      continue;
-    }
-
-    if (entry.path !== '.') send.push(entry);
-    if (node === undefined || isDirectory === (node.type === 'directory')) continue;
-    const mayRemove = desired.prune && entry.path !== '.' && !kept.has(toByteString(entry.path));
-    if (mayRemove) remove.push(toByteString(entry.path));
-    else conflicts.push(entry.path);
-  }
-
-  if (state.hasLeftovers) changes.push({ path: 'remove the temporary files of an interrupted run' });
-  return { changes, send, remove, adjust, conflicts };
-}
-
-function compareEntry(entry: LocalEntry, node: TreeNode | undefined, desired: DesiredTree): readonly Change[] {
-  const { path } = entry;
-  const about = (change: Change): Change => (path === '.' ? change : { ...change, path: `${path} ${change.path}` });
-  if (node === undefined) {
-    if (path === '.') return [{ path: 'create directory' }];
-    return [{ path: `create ${path}${entry.type === 'directory' ? '/' : ''}` }];
-  }
-  if (entry.type === 'symlink' && node.type === 'symlink')
-    return node.target === entry.target ? [] : [about({ path: 'target', from: node.target, to: entry.target })];
-  if (entry.type === 'file' && node.type === 'file') {
-    if (node.sha256 !== entry.file.sha256) return [{ path: `update ${path}` }];
-    const owners = effectiveOwnership(desired.files, desired.existingDirectories, desired, node);
-    return ownershipChanges(node, { ...owners, mode: modeOf(entry, desired) }).map(about);
-  }
-  if (entry.type === 'directory' && node.type === 'directory') {
-    if (systemDirectories.has(posix.join(desired.dest, path))) return [];
-    return ownershipChanges(node, desired.existingDirectories).map(about);
-  }
-  return [about({ path: 'type', from: describeType(node), to: entry.type })];
-}
-
-/** Returns the topmost paths that the source lacks, and the paths to keep because they are or hold excluded ones. */
-function findExtra(
-  { entries, isExcluded }: DesiredTree,
-  { found }: TreeState,
-): { readonly extra: readonly string[]; readonly kept: ReadonlySet<string> } {
-  const kept = new Set([stagingName]);
-  const excluded = new Set(found.filter((path) => isExcluded(fromByteString(path))));
-  for (const path of excluded) for (let at = path; at !== '.'; at = posix.dirname(at)) kept.add(at);
-  const desired = new Map(entries.map(({ path, type }) => [toByteString(path), type]));
-  const isStaying = (dir: string): boolean =>
-    dir === '.' || desired.get(dir) === 'directory' || (kept.has(dir) && !excluded.has(dir));
-  const extra = found.filter((path) => !desired.has(path) && !kept.has(path) && isStaying(posix.dirname(path)));
-  return { extra: extra.toSorted(), kept };
-}

@@ -9,7 +9,7 @@ import { shellFile } from '../../script/shell-file.ts';
 import { rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Change, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { type ExitCodeErrors, runWithExitCodes, untouched } from '../exit-codes.ts';
+import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { Source } from '../needs.ts';
 import { toInstallIn } from '../needs-root.ts';
 import { trimmedLines } from '../parse.ts';
@@ -21,7 +21,8 @@ import { absolutePath } from './paths.ts';
 import { defineSafePath, reportUntrusted, throwIfUntrusted } from './safe-path.ts';
 import { makeDirs } from './selinux.ts';
 import { noSourceReceipt, sourceReceipt } from './source-receipt.ts';
-import { beginStaging, requireProgram, stagingErrors, stagingName } from './staging.ts';
+import { beginStaging, stagingErrors, stagingName } from './staging.ts';
+import { unpackErrors, unpackScript } from './unpack.ts';
 
 interface CommonUnarchiveOptions {
   /** Tells several archives in one directory apart. Required in a system directory such as `/usr/local`. */
@@ -31,7 +32,7 @@ interface CommonUnarchiveOptions {
   /** A name or numeric id for the unpacked members. Default: root. The owners in the archive are ignored. */
   readonly owner?: string;
   readonly group?: string;
-  /** Checks only this member, a path relative to the directory. By default, any missing member is unpacked again. */
+  /** Checks only this member, a path relative to the directory, and removes none. By default, any missing member is unpacked again. */
   readonly creates?: string;
   /** Accepts symlinks that are absolute or point outside the directory. */
   readonly externalLinks?: boolean;
@@ -61,6 +62,7 @@ const receipts = `${rootStateDir}/unarchive`;
 /**
  * Unpacks a whole tar (plain, gzip, bzip2, xz, zstd) or zip archive into `dir`. A receipt records its checksum, and it is
  * unpacked again only if that changes or a member is missing. Nothing is changed unless the whole archive is acceptable.
+ * The unmodified members of the previous archive that this one lacks are removed.
  * @throws BadInput unless there is exactly one valid source
  * @example
  * ```ts
@@ -78,11 +80,11 @@ export function unarchive(dir: string, options: UnarchiveOptions): Resource<Unar
   const settings = evidenceOf([strip, owner, group]).digest.slice(0, 16);
   const source = origin.kind === 'url' ? sourceReceipt(`unarchive ${id}`, origin) : noSourceReceipt;
 
-  return {
+  return source.track({
     kind: 'unarchive',
     id,
     needsRoot: () => toInstallIn(dest, options),
-    probe: source.withNote(receiptProbe(dest, key, origin, options.creates)),
+    probe: receiptProbe(dest, key, origin, options.creates),
     diff: (state) => listChanges(state, origin.sha256 ?? state.sourceSha256, settings),
     async apply(host, { receipt }) {
       const what = `unpack into ${dest}`;
@@ -108,7 +110,7 @@ ${source.write}`;
         : [{ path: posix.join(dest, options.creates), type: 'existing' } as const]),
     ]),
     ...(origin.kind === 'url' && { needs: { files: [{ urls: origin.urls, sha256: origin.sha256 }] } }),
-  };
+  });
 }
 
 function checkOptions(what: string, dest: string, options: UnarchiveOptions): void {
@@ -220,6 +222,7 @@ ${prepare}`;
 }
 
 const defineCreatedDirs = shellFile(new URL('./created-dirs.sh', import.meta.url));
+const defineFormerMembers = shellFile(new URL('./former-members.sh', import.meta.url));
 
 /** The record is beside the receipt, which earlier releases wrote without one. */
 const updateDirectories = (hasNewSettings: boolean): Script => sh`${defineCreatedDirs()}
@@ -249,10 +252,13 @@ ${creates === undefined ? sh`` : sh`[ -e ./${creates} ] || [ -h ./${creates} ] |
 ${hasOwner ? chown : sh`:`} || exit 74
 merge check "$top" "$dest" || exit
 ${updateDirectories(hasNewSettings)}
+${defineFormerMembers()}
+record_members "$receipt" "$dest" || exit 84
 (umask 077; { echo "$sum" ${settings}; find . -mindepth 1 ! -path ${'*\n*'}; } >"$receipt.new") && rm -f "$receipt" || exit 84
 merge move "$top" "$dest" || exit
+${creates === undefined ? sh`remove_former_members "$receipt" "$dest" || exit 87` : sh``}
 enter_dir "$dest" || exit
-sync -f . && mv -f "$receipt.new" "$receipt" || exit 84
+sync -f . && mv -f "$receipt.sums.new" "$receipt.sums" && mv -f "$receipt.new" "$receipt" || exit 84
 rm -f "$receipt".*.part`;
 }
 
@@ -263,81 +269,10 @@ const exitCodeErrors = (dir: string): ExitCodeErrors => ({
     fix: 'check `onHost`; for a file on the controller, use `from`',
     touched: false,
   },
+  87: { message: `cannot remove the files of the previous archive from ${dir}`, touched: true },
   86: {
     message: `the archive lacks the member that \`creates\` names; nothing was unpacked into ${dir}`,
     fix: 'compare `creates` and `strip` with the names in the archive',
     touched: false,
   },
 });
-
-interface Unpacking {
-  readonly strip: number;
-  readonly externalLinks: boolean;
-}
-
-/**
- * Unpacks the file `$archive` into the private directory `$new`, checks the result, and sets `$top` to the directory
- * whose entries belong in the destination. Exits with a code of `unpackErrors` or `stagingErrors`.
- */
-const unpackScript = ({ strip, externalLinks }: Unpacking): Script => sh`
-umask 022
-top=$new
-check_names() { ! grep -E '^/|(^|[/\\])\.\.([/\\]|$)' "$stage/names" >&2 || exit 72; }
-magic=$(od -An -tx1 -N2 "$archive" | tr -d ' ')
-if [ "$magic" = 504b ]; then ${unzipScript(strip)}
-else ${untarScript(strip)}
-fi
-cd -P "$top" || exit 71
-find . -mindepth 1 ! -type f ! -type d ! -type l | grep . >&2 && exit 73
-${externalLinks ? sh`` : sh`find . -type l -print0 | xargs -0 -r sh -c ${checkLinks.text} sh || exit 79`}
-[ ! -e ./${stagingName} ] && [ "$(ls -A)" ] || exit 78`;
-
-// Both tar and unzip create a symlink that could lead outside last, so no member is written through one. busybox tar
-// does not detect the compression.
-const untarScript = (strip: number): Script => sh`
-  ${requireProgram('tar')}
-  case $magic in 1f8b) z=-z ;; 425a) z=-j ;; fd37) z=-J ;; 28b5) z=--zstd ;; *) z= ;; esac
-  tar $z -tf "$archive" >"$stage/names" || exit 71
-  check_names
-  tar $z -xof "$archive" --no-same-permissions -C "$new" --strip-components ${strip} || exit 71`;
-
-/** unzip(1) ignores the umask and cannot strip, so the script descends into the only directory of each level. */
-const unzipScript = (strip: number): Script => sh`
-  ${requireProgram('unzip')}
-  unzip -Z1 "$archive" >"$stage/names" || exit 71
-  check_names
-  unzip -qo -P '' "$archive" -d "$new" >&2 </dev/null && chmod -R go-w "$new" || exit 71
-  level=0
-  while [ $level -lt ${strip} ]; do
-    level=$((level + 1)) only=
-    for item in "$top"/*; do
-      is_dir "$item" && [ "\${item##*/}" != __MACOSX ] || continue
-      [ ! "$only" ] || exit 77
-      only=$item
-    done
-    [ "$only" ] || exit 78
-    top=$only
-  done`;
-
-// A link that leaves the directory cannot come back in, because the name of `$new` is random. BusyBox has no
-// `readlink -m`, so a dangling link is refused there.
-const checkLinks = sh`root=$(pwd -P)
-for link; do
-  target=$(readlink -m "$link" 2>/dev/null || { [ -e "$link" ] && readlink -f "$link"; })
-  case $target/ in "$root"/*) ;; *) printf '%s -> %s\n' "$link" "$(readlink "$link")" >&2; exit 1 ;; esac
-done`;
-
-function unpackErrors(dir: string): ExitCodeErrors {
-  const error = (problem: string, fix: string): ExitCodeErrors[number] =>
-    untouched(`${problem}; nothing was unpacked into ${dir}`, fix);
-  return {
-    72: error('a member of the archive has an absolute path or a .. component', 'repack it with relative paths'),
-    73: error('a member of the archive is a device or pipe', 'repack it without that member'),
-    77: error('`strip` needs a zip file with one top-level directory', 'lower or omit `strip`'),
-    78: error('the archive has no usable members', 'check the archive and `strip`'),
-    79: error(
-      'a symlink in the archive points outside the destination',
-      'if you trust the archive, set externalLinks: true',
-    ),
-  };
-}

@@ -1,6 +1,6 @@
 import { publicUrl } from '../../core/pins.ts';
 import { named } from '../../script/sections.ts';
-import { sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import type { Probe } from '../contract.ts';
 import type { Availability } from '../downloads.ts';
@@ -9,15 +9,16 @@ import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { defineQuietRetry } from '../transfers/retry.ts';
 
-const defineUrlStatus = shellFile(new URL('./url-status.sh', import.meta.url));
+const defineFunctions = shellFile(new URL('./url-status.sh', import.meta.url));
+
+/** Defines `url_status` and `curl_url`. */
+export const defineUrlStatus = (): Script => lines(defineFetchUrl, defineQuietRetry(), defineFunctions());
 
 export const notFoundCodes: readonly number[] = [404, 410];
 
 /** Asks the URLs of one file in order. The file is missing only if each of them answers with one of `missingCodes`. */
 export function urlsProbe(urls: readonly string[], missingCodes = notFoundCodes): Probe<Availability> {
-  const script = sh`${defineFetchUrl}
-${defineQuietRetry()}
-${defineUrlStatus()}
+  const script = sh`${defineUrlStatus()}
 for url in ${urls}; do
   status=$(url_status "$url")
   echo "$status"

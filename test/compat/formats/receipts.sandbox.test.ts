@@ -31,5 +31,5 @@ test('the record of a command tells its script from another one', async () => {
 test('the receipt of a download tells its URL from another one', async () => {
   const host = await convergedHost();
   expect(await host.notes(tool('http://127.0.0.1:1/tool-1'))).toEqual([]);
-  expect(await host.notes(tool('http://127.0.0.1:1/tool-2'))).toEqual([expect.stringContaining('an earlier URL')]);
+  expect(await host.notes(tool('http://127.0.0.1:1/tool-2'))).toEqual([expect.stringContaining('has a new URL')]);
 });

@@ -10,6 +10,12 @@ const write = (text: string) => sh`printf %s ${text} >${path}`;
 const ownership = { mode: { to: 0o750 }, owner: { to: 'daemon' }, group: { to: 'daemon' } };
 const validate = withoutEffect((candidate) => sh`test -e ${candidate}`);
 const unnamedStays = documented(/: \d+ \d+:\d+$/, 'a mode or an owner that is not named stays as it is');
+/** For a resource whose base names none of them. */
+const keptOwnership = {
+  mode: { to: 0o750, back: unnamedStays },
+  owner: { to: 'daemon', back: unnamedStays },
+  group: { to: 'daemon', back: unnamedStays },
+};
 const otherLinesStay = documented(/app\.conf/, 'an edit preserves all lines that it does not name');
 const editOptions = { create: withoutEffect(true), mode: { to: 0o600, back: unnamedStays }, validate };
 
@@ -22,10 +28,9 @@ const firstVersion = { urls: ['v1.tar'], sha256: 'v1.tar' };
 const newVersion = { to: 'v2.tar', and: { urls: ['v2.tar'] } };
 const urls = [
   withoutEffect(['mirror.tar']),
-  { to: ['v2.tar'], failsNewHost: /no source provided/, forward: { note: /earlier URL/ } },
+  { to: ['v2.tar'], failsNewHost: /no source provided/, forward: { error: /no source provided/ } },
 ];
 
-const oldMembersStay = documented(/^\+ \/srv\/app\//, 'files of an earlier version are not removed');
 const unprunedStays = documented(
   /^\+ \/srv\/app\//,
   'only `prune` removes what the source lacks, and not what is excluded',
@@ -101,15 +106,15 @@ export const fileWalks: Walks = {
       validate,
     },
   },
-  directory: { declare: (options) => k.directory(dir, options), options: ownership },
+  directory: { declare: (options) => k.directory(dir, options), options: keptOwnership },
   download: {
     base: firstVersion,
     declare: (options) => k.download(path, withSource(options)),
     options: {
-      ...ownership,
+      ...keptOwnership,
       headers: withoutEffect({ Token: 'a' }),
       sha256: [newVersion, withoutEffect(false)],
-      urls: [...urls, { with: { sha256: false }, to: ['v2.tar'], both: { note: /earlier URL/ } }],
+      urls: [...urls, { with: { sha256: false }, to: ['v2.tar'] }],
     },
   },
   edit: {
@@ -122,7 +127,9 @@ export const fileWalks: Walks = {
     base: { reader: 'systemd', '(1)': { A: 'a b', B: 1 } },
     declare: ({ '(1)': variables, ...options }) => k.envFile(path, variables, options),
     options: {
-      ...ownership,
+      ...keptOwnership,
+      // It loses the bits that the private default lacks.
+      mode: { to: 0o640 },
       '(1)': [{ to: { A: 'c' } }, { to: { A: k.secret('a secret') } }],
       reader: { to: 'shell' },
     },
@@ -131,7 +138,7 @@ export const fileWalks: Walks = {
     base: { content: 'one\n' },
     declare: (options) => k.file(path, options),
     options: {
-      ...ownership,
+      ...keptOwnership,
       backup: withoutEffect(true),
       content: [{ to: 'two\n' }, { with: { mode: 0o600 }, to: k.secret('a secret text') }],
       from: { to: fixture('v1/tool'), and: { content: undefined } },
@@ -226,13 +233,13 @@ export const fileWalks: Walks = {
     options: {
       creates: withoutEffect('app/tool'),
       externalLinks: withoutEffect(true),
-      from: { to: fixture('v2.tar'), and: { urls: undefined }, both: oldMembersStay },
+      from: { to: fixture('v2.tar'), and: { urls: undefined } },
       group: { to: 'daemon' },
       name: withoutEffect('app'),
-      onHost: { to: fixture('v2.tar'), and: { urls: undefined }, both: oldMembersStay },
+      onHost: { to: fixture('v2.tar'), and: { urls: undefined } },
       owner: { to: 'daemon' },
-      sha256: { ...newVersion, both: oldMembersStay },
-      strip: { to: 1, both: oldMembersStay },
+      sha256: newVersion,
+      strip: { to: 1 },
       urls,
     },
   },

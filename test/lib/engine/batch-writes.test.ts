@@ -203,7 +203,7 @@ test('an edit with the mask of a secret is not written in a batch', async () => 
 });
 
 const newFiles = (dir: string, length: number) =>
-  Array.from({ length }, (_, i) => file(`${dir}/${i}`, { ...currentOwner, content: `${i}\n` }));
+  Array.from({ length }, (_, i) => file(`${dir}/${i}`, { ...currentOwner, mode: 0o644, content: `${i}\n` }));
 const changedEvents = (length: number) => Array.from({ length }, () => ({ status: 'changed' }));
 
 test('Ctrl-C takes effect after a batch of 40 writes, which are all reported', async () => {

@@ -9,7 +9,7 @@ import { sandboxHost } from '../../support/sandbox-host.ts';
 
 const [dir, path] = ['/etc/demo', '/etc/demo/a'];
 
-/** Runs two resources with `--check` and then for real, each in its own `ensure` call, and counts the notes of both. */
+/** Runs two resources with `--check` and then for real, each in its own `ensure` call, and counts the notes and faults of both. */
 async function countNotes(make: (from: string, source: { urls: string[]; sha256: string }) => k.AnyResource[]) {
   const web = await sandboxHost();
   const local = makeTree(await tempDir(), { 'files/a': 'x=1\n' });
@@ -20,7 +20,10 @@ async function countNotes(make: (from: string, source: { urls: string[]; sha256:
     for (const resource of resources) await ensure(resource);
   });
   const count = async (check: boolean) =>
-    (await web.hosts.run(role, 'web1', { check })).notes.filter((text) => text.includes(' undoes ')).length;
+    web.hosts.run(role, 'web1', { check }).then(
+      ({ notes }) => notes.filter((text) => text.includes(' undoes ')).length,
+      (error) => error.details.id,
+    );
   return [await count(true), await count(false)];
 }
 
@@ -28,12 +31,15 @@ const conf = (options = {}) => k.file(path, { content: 'x=1\n', ...options });
 const setX = (value: number) => k.ini(path, { values: { x: value }, create: true });
 
 test.each<[string, Parameters<typeof countNotes>[0]]>([
-  ['file and attributes', () => [conf(), k.attributes(path, { mode: 0o600 })]],
-  ['download and attributes', (_, source) => [k.download(path, source), k.attributes(path, { owner: 'daemon' })]],
-  ['directory and attributes', () => [k.directory(dir), k.attributes(dir, { clearMode: 0o005 })]],
+  ['file and attributes', () => [conf({ mode: 0o644 }), k.attributes(path, { mode: 0o600 })]],
+  [
+    'download and attributes',
+    (_, source) => [k.download(path, { ...source, owner: 'root' }), k.attributes(path, { owner: 'daemon' })],
+  ],
+  ['directory and attributes', () => [k.directory(dir, { mode: 0o755 }), k.attributes(dir, { clearMode: 0o005 })]],
   [
     'tree and recursive attributes',
-    (from) => [k.tree(dir, { from }), k.attributes(dir, { group: '5', recursive: true })],
+    (from) => [k.tree(dir, { from, group: 'root' }), k.attributes(dir, { group: '5', recursive: true })],
   ],
   ['tree and an edit', (from) => [k.tree(dir, { from }), setX(2)]],
   ['download and an edit', (_, source) => [k.download(path, source), setX(2)]],
@@ -44,8 +50,13 @@ test.each<[string, Parameters<typeof countNotes>[0]]>([
   ],
   [
     'file and attributes through a symlink',
-    () => [conf(), k.symlink(`${dir}/b`, 'a'), k.attributes(`${dir}/b`, { mode: 0o600 })],
+    () => [conf({ mode: 0o644 }), k.symlink(`${dir}/b`, 'a'), k.attributes(`${dir}/b`, { mode: 0o600 })],
   ],
+])('%s are refused, also with --check', async (_, make) => {
+  expect(await countNotes(make)).toEqual(['conflict', 'conflict']);
+});
+
+test.each<[string, Parameters<typeof countNotes>[0]]>([
   ['directory and absent', () => [k.directory(dir), k.absent(dir)]],
   ['unarchive and absent', (from) => [k.unarchive(dir, { from: `${from}.tar`, creates: 'a' }), k.absent(path)]],
   ['a masked and a running service', () => [k.service('web', { running: true }), k.service('web', { masked: true })]],
@@ -60,6 +71,10 @@ test('a conflict that only the host can show gets a note in the run', async () =
 });
 
 test.each<[string, Parameters<typeof countNotes>[0]]>([
+  [
+    'a file, and attributes that it does not name',
+    () => [conf(), k.attributes(path, { owner: 'daemon', mode: 0o600 })],
+  ],
   ['a name and its id', () => [conf({ owner: 'daemon' }), k.attributes(path, { owner: '1', clearMode: 0o022 })]],
   ['a file and an edit that it satisfies', () => [conf(), setX(1), k.blockAbsent(path, 'old')]],
   ['a file that is only created, and an edit', () => [conf({ replace: false }), setX(2)]],
@@ -77,18 +92,10 @@ test.each<[string, Parameters<typeof countNotes>[0]]>([
   expect(await countNotes(make)).toEqual([0, 0]);
 });
 
-test('file and attributes in one call are noted in every run, and do not fail', async () => {
-  const web = await sandboxHost();
-  const role = k.tasks('test', ({ ensure }) => ensure(conf(), k.attributes(path, { owner: 'daemon', mode: 0o600 })));
-  for (const check of [false, true, false])
-    expect((await web.hosts.run(role, 'web1', { check })).notes).toEqual([
-      expect.stringContaining(`attributes ${path} undoes file ${path}, so both will change in every run`),
-    ]);
-});
-
-test('a file that its reader ignores is noted with --check, when it is written, and afterwards', async () => {
+test('a file that its reader ignores is refused before it is written', async () => {
   const web = await sandboxHost();
   const role = k.tasks('test', ({ ensure }) => ensure(k.file('/etc/sudoers.d/ada.lovelace', { content: '' })));
-  for (const check of [true, false, false])
-    expect((await web.hosts.run(role, 'web1', { check })).notes).toEqual([expect.stringContaining('sudo ignores')]);
+  for (const check of [true, false])
+    await expect(web.run(role, check)).rejects.toMatchObject({ details: { id: 'ignored-file' } });
+  expect(await web.box.get('/etc/sudoers.d/ada.lovelace')).toBeUndefined();
 });

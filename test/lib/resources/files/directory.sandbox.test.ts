@@ -19,7 +19,9 @@ describe.each(shells)('directory, under %s', (shell) => {
   it('sets the mode of an existing directory but not of its contents', async () => {
     const path = await tempDir();
     writeFileSync(join(path, 'x'), '', { mode: 0o600 });
-    expect(await converge(shell, directory(`${path}/`))).toEqual([{ path: 'mode', from: '0700', to: '0755' }]);
+    expect(await converge(shell, directory(`${path}/`, { mode: 0o755 }))).toEqual([
+      { path: 'mode', from: '0700', to: '0755' },
+    ]);
     expect(readMode(join(path, 'x'))).toBe(0o600);
   });
 

@@ -84,7 +84,7 @@ describe.each(toolVariants)('download with %s, under %s', (_tool, shell, tools) 
     writeFileSync(join(dir, '.tool.konverge.unverified.part'), 'of another version');
     for (const name of ['missing', 'cut']) await expect(from(name)).rejects.toMatchObject({ code: 'CommandFailed' });
     expect(await from('tool')).toHaveLength(1);
-    expect(await from('missing')).toEqual([]);
+    expect(await from('tool')).toEqual([]);
     expect([readdirSync(dir), readFileSync(join(dir, 'tool')).equals(body)]).toEqual([['tool'], true]);
   });
 
@@ -227,7 +227,7 @@ describe('download', () => {
   it('changes only the mode without downloading', async () => {
     const path = join(await tempDir(), 'tool');
     writeFileSync(path, body, { mode: 0o600 });
-    const resource = download(path, { urls: ['http://127.0.0.1:1/'], sha256 });
+    const resource = download(path, { urls: ['http://127.0.0.1:1/'], sha256, mode: 0o644 });
     expect(await converge('dash', resource)).toEqual([{ path: 'mode', from: '0600', to: '0644' }]);
   });
 

@@ -142,7 +142,7 @@ describe.each(shells)('file, under %s', (shell) => {
     });
     expect([readFileSync(path, 'utf8'), readMode(path)]).toEqual(['good\n', 0o600]);
     expect(readdirSync(join(path, '..'))).toEqual(['conf']);
-    expect(await converge(shell, file(path, { content: 'good too\n', validate }))).toHaveLength(2);
+    expect(await converge(shell, file(path, { content: 'good too\n', mode: 0o644, validate }))).toHaveLength(2);
   });
 
   it('keeps the old content with backup', async () => {

@@ -6,7 +6,8 @@ import * as r from '../../../../lib/resources/files/index.ts';
 import { makeTree } from '../../../support/file-trees.ts';
 import { tempDir } from '../../../support/resource-harness.ts';
 
-const notesOf = (resource: AnyResource, family?: string) => describeIgnoredFiles(claimsOf(resource), family);
+const notesOf = (resource: AnyResource, family?: string) =>
+  describeIgnoredFiles(claimsOf(resource), family).map((remark) => ('text' in remark ? remark.text : remark.message));
 const notesFor = (path: string, options = {}, family?: string) =>
   notesOf(r.file(path, { content: '', ...options }), family);
 
@@ -30,7 +31,7 @@ it.each([
   ['/etc/systemd/network', 'eth0.conf', 'eth0.network'],
   ['/etc/profile.d', 'path.bash', 'path.sh'],
   ['/etc/security/limits.d', 'app', 'app.conf'],
-  ['/etc/logrotate.d', 'app.disabled', 'app.conf'],
+  ['/etc/logrotate.d', 'app.dpkg-old', 'app.conf'],
   ['/etc/udev/rules.d', '70-disk.rule', '70-disk.rules'],
   ['/etc/ld.so.conf.d', 'app', 'app.conf'],
   ['/etc/tmpfiles.d', 'app', 'app.conf'],
@@ -46,7 +47,7 @@ it.each([
   ['/etc/sudoers.d/a', { mode: 0o660, group: 'ops' }, { mode: 0o440, group: 'ops' }],
   ['/etc/cron.d/a', { mode: 0o664 }, { mode: 0o600 }],
   ['/etc/cron.d/a', { owner: 'ada' }, { group: 'ada' }],
-  ['/etc/cron.daily/a', {}, { mode: 0o700 }],
+  ['/etc/cron.daily/a', { mode: 0o644 }, { mode: 0o700 }],
   ['/etc/logrotate.d/a', { mode: 0o664 }, {}],
   ['/etc/logrotate.d/a', { owner: 'ada' }, {}],
 ])('%s is ignored with %j, but not with %j', (path, ignored, read) => {
@@ -59,6 +60,28 @@ it.each([
   ['/etc/cron.daily/a.sh', 0o755, [1, 0]],
 ])('the OS family decides on %s with mode %d', (path, mode, counts) => {
   expect(['debian', 'rhel'].map((family) => notesFor(path, { mode }, family).length)).toEqual(counts);
+});
+
+it.each([
+  ['/etc/sudoers.d/ada.lovelace', 'fault'],
+  ['/etc/cron.d/db.backup', 'fault'],
+  ['/etc/cron.daily/db.sh', 'fault'],
+  ['/etc/systemd/system/app.service.d/override', 'fault'],
+  ['/etc/apt/trusted.gpg.d/vendor.key', 'fault'],
+  ['/etc/ssh/sshd_config.d/banner', 'note'],
+  ['/etc/systemd/system/app.service.d/proxy.env', 'note'],
+  ['/etc/yum.repos.d/RPM-GPG-KEY-vendor', 'note'],
+  ['/etc/sudoers.d/ada.disabled', undefined],
+  ['/etc/sysctl.d/net.conf.bak', undefined],
+  ['/etc/cron.d/job.example', undefined],
+])('%s is a %s', (path, kind) => {
+  const [remark] = describeIgnoredFiles(claimsOf(r.file(path, { content: '' })), 'debian');
+  expect(remark && ('text' in remark ? 'note' : 'fault')).toBe(kind);
+});
+
+it('attributes that disable a script are no fault', () => {
+  const claims = claimsOf(r.attributes('/etc/cron.daily/man-db', { mode: 0o644 }));
+  expect(describeIgnoredFiles(claims, 'debian')).toEqual([{ id: 'ignored-file', text: expect.any(String) }]);
 });
 
 it('every resource that creates a file is covered, and no other', async () => {

@@ -48,10 +48,10 @@ const extended = ['security.capability', 'user.tag'];
 const all = ['user:77:rw-', ...extended];
 
 const resources: [string, (fixture: Awaited<ReturnType<typeof setUp>>) => AnyResource][] = [
-  ['file', ({ path }) => file(path, { content: 'new\n' })],
+  ['file', ({ path }) => file(path, { content: 'new\n', mode: 0o644 })],
   ['line', ({ path }) => line(path, { line: 'new', match: /old/, mode: 0o644 })],
-  ['download', ({ path, plain }) => download(path, plain)],
-  ['tree', ({ dir, dest }) => tree(dest, { from: `${dir}/source` })],
+  ['download', ({ path, plain }) => download(path, { ...plain, mode: 0o644 })],
+  ['tree', ({ dir, dest }) => tree(dest, { from: `${dir}/source`, mode: 0o644 })],
   ['unarchive', ({ dest, tar }) => unarchive(dest, tar)],
   ['archive', ({ dest, tar }) => archive(dest, { name: 'a', ...tar, members: { f: 'f' }, mode: 0o644 })],
 ];
@@ -80,7 +80,9 @@ it('download sets the owner and group, also in a directory of that user', async 
   run(`chown 78 ${dest}`);
   await converge('dash', download(path, { ...plain, owner: '78', group: '79', mode: 0o640 }));
   expect([readTree(dest), modeAndOwner(path), attributes()]).toEqual([{ f: 'new\n' }, '640 78:79', all]);
-  expect(changeLines(await converge('dash', download(path, { ...plain, owner: '78', mode: 0o640 })))).toHaveLength(1);
+  expect(
+    changeLines(await converge('dash', download(path, { ...plain, owner: '78', group: '0', mode: 0o640 }))),
+  ).toHaveLength(1);
   expect(modeAndOwner(path)).toBe('640 78:0');
 });
 
@@ -135,7 +137,7 @@ const groupEntry = (path: string) => run(`getfacl -acEp ${path} | grep ^group::`
 
 it.each([
   ...resources,
-  ['a new mode of a file', ({ path }) => file(path, { content: 'old\n' })],
+  ['a new mode of a file', ({ path }) => file(path, { content: 'old\n', mode: 0o644 })],
   ['attributes', ({ path }) => setAttributes(path, { mode: 0o644 })],
 ] satisfies typeof resources)(
   '%s gives the group the access of the mode, although the ACL denied it',
@@ -167,26 +169,30 @@ it('a new group lists the change of its ACL entry', async () => {
   expect(groupEntry(path)).toBe('group::rw-');
 });
 
-it('an edit without a mode does not give the group the access of the mask', async () => {
+it.each([
+  ['an edit', (path: string) => line(path, { line: 'new' })],
+  ['a file', (path: string) => file(path, { content: 'new' })],
+])('%s without a mode does not give the group the access of the mask', async (_, make) => {
   const { path } = await setUp();
   run(`setfacl -m group::--- ${path}`);
-  await converge('dash', line(path, { line: 'new' }));
+  await converge('dash', make(path));
   expect(groupEntry(path)).toBe('group::---');
 });
 
-it('a path that is up to date gets a note if its ACL denies the named group', async () => {
+it('a path that is up to date has a fault if its ACL denies the named group', async () => {
   const { dest, path } = await setUp();
   run(
     `chgrp 79 ${dest} ${path}; setfacl -m u:77:r,group::---,other::--- ${path}; setfacl -m u:77:rx,group::r--,other::--- ${dest}`,
   );
   const host = await machine();
   const resource = file(path, { content: 'old\n', mode: 0o640, group: '79' });
-  expect(await host.notes(resource)).toEqual([expect.stringContaining('gives the group 79 ---, not r--')]);
-  expect(await host.notes(directory(dest, { mode: 0o750, group: '79' }))).toEqual([
+  const faults = async ({ probe }: AnyResource) => probe.faults?.(await host.read(probe)).map(({ message }) => message);
+  expect(await faults(resource)).toEqual([expect.stringContaining('gives the group 79 ---, not r--')]);
+  expect(await faults(directory(dest, { mode: 0o750, group: '79' }))).toEqual([
     expect.stringContaining('r--, not r-x'),
   ]);
   run(`setfacl -m group::r-- ${path}`);
-  expect(await host.notes(resource)).toEqual([]);
+  expect(await faults(resource)).toEqual([]);
   await host.stub('getfacl', 'exit 127');
   expect(await host.notes(resource)).toEqual([expect.stringContaining('install acl')]);
 });

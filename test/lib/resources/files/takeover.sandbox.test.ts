@@ -20,7 +20,7 @@ test.each(shells)('%s: a foreign file is refused, and copied once if that is all
   const { environment } = host;
   await expect(converge(shell, takeover('shop', { of: [managed] }), environment)).rejects.toMatchObject({
     code: 'Refused',
-    message: `shop replaces files that konverge did not write: ${path}`,
+    message: `shop replaces files that konverge did not write: ${path} [foreign-file]`,
   });
   await expect(converge(shell, takeover('shop', { of: [managed], allow: false }), environment)).rejects.toThrow(
     'did not write',

@@ -261,7 +261,7 @@ describe('file with `from`', () => {
     chmodSync(`${dir}/old`, 0o600);
     for (const resource of [
       file(`${dir}/old`, { from: `${dir}/key`, mode: 0o600 }),
-      file(`${dir}/old`, { content: 'new' }),
+      file(`${dir}/old`, { content: 'new', mode: 0o644 }),
     ]) {
       const changes = resource.diff(await probeOn('dash', resource), noPriorChanges);
       expect(changes[0]?.path).toContain('content');

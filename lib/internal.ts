@@ -85,6 +85,7 @@ export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { defineFetchUrl, useProxyOfCurl } from './resources/fetch-url.ts';
 export { type ArchiveOptions, archiveReceipts, programArchive } from './resources/files/archive.ts';
 export { mirroredDownload, programDownload } from './resources/files/download.ts';
+export { rootDirectory, rootFile } from './resources/files/ownership.ts';
 export { isPublicMode } from './resources/files/privacy.ts';
 export { noStagedFiles } from './resources/files/staged-downloads.ts';
 export type { StartCommand } from './resources/files/start-check.ts';

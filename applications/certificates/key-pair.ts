@@ -1,7 +1,7 @@
 // The two files of a certificate. `file` inspects and writes them, so they are as safe from links and partial writes.
 
 import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto';
-import { file, type KonvergeError, type Probe, refused, secretText, sh } from '../../lib/index.ts';
+import { file, type KonvergeError, type PriorChanges, type Probe, refused, secretText, sh } from '../../lib/index.ts';
 import { generateKey, printPublicKey } from './openssl.ts';
 import { parseCertificates, printCertificates } from './pem.ts';
 import { joinSections, splitSections } from './sections.ts';
@@ -28,14 +28,27 @@ export interface KeyPairState {
   readonly now: number;
 }
 
+/** A file whose owner and group are root unless they are given. Without root, it belongs to the login user. */
+function fileOfRoot(path: string, options: Parameters<typeof file>[1]): ReturnType<typeof file> {
+  const { owner = 'root', group = 'root' } = options;
+  const [asRoot, asUser] = [file(path, { ...options, owner, group }), file(path, options)];
+  const select = ({ unprivilegedUid }: PriorChanges): typeof asRoot =>
+    unprivilegedUid === undefined ? asRoot : asUser;
+  return {
+    ...asUser,
+    diff: (state, prior) => select(prior).diff(state, prior),
+    apply: (host, state, prior) => select(prior).apply(host, state, prior),
+  };
+}
+
 export function keyPairFiles(path: string, key: string, owner?: string, group?: string): KeyPairFiles {
   // The probe of a file with a Secret never reads its content back.
   const initial = { content: secretText``, replace: false };
   const mode = group === undefined ? 0o600 : 0o640;
   return {
-    certificate: file(path, { ...initial, mode: 0o644 }),
+    certificate: fileOfRoot(path, { ...initial, mode: 0o644 }),
     // `validate` gets the private temporary file before it is renamed, so the key is generated into that.
-    key: file(key, { ...initial, mode, owner, group, validate: generateKey }),
+    key: fileOfRoot(key, { ...initial, mode, owner, group, validate: generateKey }),
   };
 }
 

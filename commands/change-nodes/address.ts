@@ -32,6 +32,7 @@ import { changeMarker, pkiDir } from '../../kube/paths.ts';
 import { listOtherHosts } from '../../kube/query-hosts.ts';
 import type { AnyResource, Script } from '../../lib/index.ts';
 import { absent, command, file, lines, pkg, sh, waitFor } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { hostname } from '../../roles/hostname/index.ts';
 import { keepalived } from '../../roles/keepalived/index.ts';
 import {
@@ -109,7 +110,7 @@ export async function rewriteAddress(task: NodeTask, from: string): Promise<void
     await context.ensure(isControlPlane(host) && [pkg('openssl'), reissuedCertificates(task, from)]);
     await replaceAddressInFiles(context, from, host);
     const flags = withFlags(await context.read(fileTextProbe(flagsFile)), { 'node-ip': nodeIp });
-    await context.ensure(file(flagsFile, { content: flags }), kubeletRestarted());
+    await context.ensure(file(flagsFile, { ...rootFile, content: flags }), kubeletRestarted());
   });
 }
 

@@ -10,7 +10,7 @@ import { hasOtherAddress, hasOtherRole } from '../../cluster/features/guard.ts';
 import { changeMarker } from '../../kube/paths.ts';
 import type { AnyResource, Diagnostic, GuardProblem } from '../../lib/index.ts';
 import { file } from '../../lib/index.ts';
-import { problemIf } from '../../lib/internal.ts';
+import { problemIf, rootFile } from '../../lib/internal.ts';
 
 const changeSchema = z.discriminatedUnion('kind', [
   /** Out of service, with the address that the inventory has. */
@@ -30,7 +30,7 @@ export const changesRole = (
 
 /** The node's files do not show its previous address or role once the change has begun. */
 export const recordedChange = (change: NodeChange): AnyResource =>
-  file(changeMarker, { content: `${JSON.stringify(change)}\n` });
+  file(changeMarker, { ...rootFile, content: `${JSON.stringify(change)}\n` });
 
 export function findChange(host: ClusterHost, { node, change }: Observation): NodeChange | undefined {
   const recorded = changeSchema.safeParse(attempt((): unknown => JSON.parse(change ?? ''))).data;

@@ -21,6 +21,7 @@ import { etcdHosts, localEtcdctl } from '../../kube/etcd/external/peers.ts';
 import { findEtcdProblems, optionalEtcdStateProbe } from '../../kube/etcd/state.ts';
 import type { AnyResource, Context } from '../../lib/index.ts';
 import { absent, directory, file, refused } from '../../lib/index.ts';
+import { rootDirectory, rootFile } from '../../lib/internal.ts';
 import { generatedCa, keyProbe, memberStateProbe, startMember } from '../../roles/etcd/internal.ts';
 import type { StepName } from './progress.ts';
 
@@ -50,7 +51,7 @@ async function readNewCa(context: Context, name: string): Promise<NewCa> {
 /** The old CA stays first in the file, where it matches the old key. */
 async function bothCasTrusted({ read }: Context, path: string, newCa: NewCa): Promise<AnyResource> {
   const others = splitCertificates(await read(fileTextProbe(path))).filter((pem) => pem !== newCa.pem);
-  return file(path, { content: [...others, newCa.pem].join('') });
+  return file(path, { ...rootFile, content: [...others, newCa.pem].join('') });
 }
 
 async function reissue({ context, certificateDays }: EtcdRotation, identity: Identity, signer: string): Promise<void> {
@@ -67,12 +68,12 @@ async function generateNewCa({ context, certificateDays }: EtcdRotation): Promis
 
 async function obtainNewCa(rotation: EtcdRotation): Promise<void> {
   const { context, source } = rotation;
-  await context.ensure(directory(newCaDir, { mode: 0o700 }));
+  await context.ensure(directory(newCaDir, { ...rootDirectory, mode: 0o700 }));
   if (context.host.name === source) return generateNewCa(rotation);
   const { handle, pem } = await readNewCa(context, source);
   await context.ensure(
-    file(newCaFiles.keyFile, { content: await handle.read(keyProbe(newCaFiles.keyFile)), mode: 0o600 }),
-    file(newCaFiles.certFile, { content: pem }),
+    file(newCaFiles.keyFile, { ...rootFile, content: await handle.read(keyProbe(newCaFiles.keyFile)), mode: 0o600 }),
+    file(newCaFiles.certFile, { ...rootFile, content: pem }),
   );
 }
 
@@ -98,8 +99,8 @@ async function dropOldCaAsMember(rotation: EtcdRotation): Promise<void> {
   const { context } = rotation;
   const { pem } = await readNewCa(context, context.host.name);
   const key = await context.read(keyProbe(newCaFiles.keyFile));
-  await context.ensure(file(caFiles.keyFile, { content: key, mode: 0o600 }));
-  await restartMemberWith(rotation, file(caFiles.certFile, { content: pem }));
+  await context.ensure(file(caFiles.keyFile, { ...rootFile, content: key, mode: 0o600 }));
+  await restartMemberWith(rotation, file(caFiles.certFile, { ...rootFile, content: pem }));
 }
 
 async function trustBothAsClient({ context, source }: EtcdRotation): Promise<void> {
@@ -107,7 +108,7 @@ async function trustBothAsClient({ context, source }: EtcdRotation): Promise<voi
 }
 
 async function dropOldCaAsClient({ context, source }: EtcdRotation): Promise<void> {
-  await context.ensure(file(etcdClientFiles.caFile, { content: (await readNewCa(context, source)).pem }));
+  await context.ensure(file(etcdClientFiles.caFile, { ...rootFile, content: (await readNewCa(context, source)).pem }));
 }
 
 export interface EtcdStep {

@@ -7,6 +7,7 @@ import { defineRewrite, editedFiles } from '../../kube/host/edit-files.ts';
 import { caFile, kubeconfigFiles, pkiDir } from '../../kube/paths.ts';
 import type { AnyResource, HostHandle, Script } from '../../lib/index.ts';
 import { command, file, lines, sh } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 
 export const rotationDir = `${pkiDir}/rotation`;
 export const newDir = `${rotationDir}/new`;
@@ -41,7 +42,7 @@ rm "$d/config" "$d/log" && sync -f "$d" && mv "$d" ${newDir}`,
 export async function copyNewFiles(source: HostHandle): Promise<readonly AnyResource[]> {
   const folders = [newDir, `${newDir}/etcd`].map(async (folder) =>
     Object.entries(await source.read(fileContentsProbe(folder))).map(([name, content]) =>
-      file(`${folder}/${name}`, { content, mode: 0o600 }),
+      file(`${folder}/${name}`, { ...rootFile, content, mode: 0o600 }),
     ),
   );
   return (await Promise.all(folders)).flat();

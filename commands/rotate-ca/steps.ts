@@ -22,6 +22,7 @@ import { defaultCertificateDays } from '../../kube/kubeadm/settings.ts';
 import { kubeletRestarted } from '../../kube/kubelet/local-config.ts';
 import { apiServerCertFile, caFile, kubeletClientFile, kubeletServingFile, pkiDir } from '../../kube/paths.ts';
 import { absent, file, pkg, refused, sh, waitFor } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { certificatesProbe, certificatesRenewed } from '../../roles/kube-certificates/internal.ts';
 import { kubeconfig } from '../../roles/kubeconfig/index.ts';
 import { kubeletCertificate } from '../../roles/kubelet-certificate/index.ts';
@@ -68,7 +69,9 @@ async function prepare(rotation: Rotation): Promise<void> {
     throw refused(`${first} has not generated the new CAs`, { fix: 'run npx konverge rotate-ca without --limit' });
   if (isControlPlane(host)) await context.ensure(await copyNewFiles(source), historyRecorded);
   else
-    await context.ensure(file(`${newDir}/ca.crt`, { content: await source.read(fileTextProbe(`${newDir}/ca.crt`)) }));
+    await context.ensure(
+      file(`${newDir}/ca.crt`, { ...rootFile, content: await source.read(fileTextProbe(`${newDir}/ca.crt`)) }),
+    );
 }
 
 async function reissue({ context, host, settings }: Rotation, isIncluded: (name: string) => boolean): Promise<void> {

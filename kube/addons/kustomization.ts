@@ -9,6 +9,7 @@ import {
   gitLoginEnv,
   mirroredDownload,
   publicUrl,
+  rootFile,
   useProxyOfCurl,
   withoutCredentials,
 } from '../../lib/internal.ts';
@@ -120,7 +121,9 @@ function replaceRemoteEntries(
   const stored = sources.map((source) => {
     const path = join(kustomization.folder, storedName(source));
     const resource =
-      'url' in source ? renderRemote(source, onHost(path)) : mirroredDownload(onHost(path), { ...source, mode: 0o600 });
+      'url' in source
+        ? renderRemote(source, onHost(path))
+        : mirroredDownload(onHost(path), { ...rootFile, ...source, mode: 0o600 });
     return { path, content: source.sha256, resource };
   });
   const replace = (entry: unknown): unknown => {
@@ -132,7 +135,7 @@ function replaceRemoteEntries(
     objectFields.includes(name) && Array.isArray(value) ? value.map(replace) : value,
   ]);
   const content = JSON.stringify(Object.fromEntries(fields));
-  const resource = file(onHost(kustomization.path), { content: composedSecret(content), mode: 0o600 });
+  const resource = file(onHost(kustomization.path), { ...rootFile, content: composedSecret(content), mode: 0o600 });
   return [...stored, { path: kustomization.path, content, resource }];
 }
 

@@ -4,7 +4,15 @@ import { hash } from 'node:crypto';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput, type Context, directory, type Probe, pkg, sh } from '../../lib/index.ts';
-import { findYamlCharacter, localFile, memoize, mirroredDownload, revealAll } from '../../lib/internal.ts';
+import {
+  findYamlCharacter,
+  localFile,
+  memoize,
+  mirroredDownload,
+  revealAll,
+  rootDirectory,
+  rootFile,
+} from '../../lib/internal.ts';
 import { fileContentProbe } from '../api/record.ts';
 import { describeObject, type KubeObject, parseKubeObjects } from '../manifests/kube-object.ts';
 import { type StoredManifest, storeKustomization } from './kustomization.ts';
@@ -61,7 +69,7 @@ export const listProjectManifests = (addon: Addon): readonly string[] =>
   listProjectFiles(addon).map(({ text }) => text);
 
 function storeDownload(file: RemoteFile, path: string): StoredManifest {
-  const resource = mirroredDownload(path, { ...file, mode: 0o600 });
+  const resource = mirroredDownload(path, { ...rootFile, ...file, mode: 0o600 });
   const needs = { ...resource.needs, workloads: [{ manifest: { sha256: file.sha256 } }] };
   return { resources: [{ ...resource, needs }], path, sha256: file.sha256 };
 }
@@ -102,7 +110,8 @@ export async function loadObjects(context: Context, addon: Addon): Promise<reado
   const stored = parts.flatMap((part) => ('objects' in part ? [] : part.resources));
   const needsGit = parts.some((part) => 'needsGit' in part && part.needsGit);
   if (needsGit && !(await context.read(hasGitProbe))) await context.ensure(pkg('git'));
-  if (stored.length > 0) await context.ensure(directory(cacheDirectory(addon.name), { mode: 0o700 }), stored);
+  if (stored.length > 0)
+    await context.ensure(directory(cacheDirectory(addon.name), { ...rootDirectory, mode: 0o700 }), stored);
   const contents = await Promise.all(parts.map((part) => readPart(context, part)));
   if (contents.includes(undefined)) return undefined;
   const upstream = contents.flatMap((objects) => objects ?? []);

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import type { AnyResource, Context, Script } from '../../lib/index.ts';
 import { command, file, lines, secretString, sh, waitFor } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { configMapEntry } from '../api/component-config.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { apiProbe, defineKubectl } from '../api/kubectl.ts';
@@ -48,8 +49,8 @@ export const authorityFiles = (folder: string, authorities: Authorities): readon
     if (supplied === undefined) return [];
     const path = `${folder}/${authorityPaths[name]}`;
     return [
-      file(`${path}.key`, { content: supplied.key, mode: 0o600 }),
-      file(`${path}.crt`, { content: splitCertificates(supplied.certificate)[0] ?? '' }),
+      file(`${path}.key`, { ...rootFile, content: supplied.key, mode: 0o600 }),
+      file(`${path}.crt`, { ...rootFile, content: splitCertificates(supplied.certificate)[0] ?? '' }),
     ];
   });
 
@@ -62,7 +63,7 @@ export const chainName = 'ca-chain.pem';
 const chainPath = `${pkiDir}/${chainName}`;
 
 export const chainFile = (folder: string, certificate: string): AnyResource =>
-  file(`${folder}/${chainName}`, { content: splitCertificates(certificate).join('') });
+  file(`${folder}/${chainName}`, { ...rootFile, content: splitCertificates(certificate).join('') });
 
 const printServedChain = sh`{ sed '/END CERTIFICATE/q' ${apiServerCertFile} && cat ${chainPath}; }`;
 const servesChain = sh`[ ! -f ${chainPath} ] || [ "$(${printServedChain})" = "$(cat ${apiServerCertFile})" ]`;

@@ -1,5 +1,5 @@
 import { type AnyResource, file } from '../../lib/index.ts';
-import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
+import { hasUrlCredentials, protectUrlCredentials, rootFile } from '../../lib/internal.ts';
 import type { Proxy } from '../host/proxy.ts';
 
 export const proxyFile = '/etc/containerd/proxy.env';
@@ -23,6 +23,6 @@ export function proxyEnvironment(proxy: Proxy | undefined, path = proxyFile): Pr
   }
   return {
     unitLines: [`EnvironmentFile=${path}`, noProxy],
-    files: [file(path, protectUrlCredentials(`HTTP_PROXY='${http}'\nHTTPS_PROXY='${https}'\n`))],
+    files: [file(path, { ...rootFile, ...protectUrlCredentials(`HTTP_PROXY='${http}'\nHTTPS_PROXY='${https}'\n`) })],
   };
 }

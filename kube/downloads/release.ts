@@ -11,7 +11,7 @@ import {
   sourceFor,
   takeover,
 } from '../../lib/index.ts';
-import { type ArchiveOptions, archiveReceipts, programArchive, programDownload } from '../../lib/internal.ts';
+import { type ArchiveOptions, archiveReceipts, programArchive, programDownload, rootFile } from '../../lib/internal.ts';
 import { showingSetting } from '../host/replacement.ts';
 import { describeBundled } from './bundle-index.ts';
 import { type CatalogueOptions, fromCatalogue, resolveSource, resolveVersion } from './defaults.ts';
@@ -191,7 +191,7 @@ export async function chooseCatalogue(
 type Download = ReturnType<typeof sourceFor>;
 
 const singleProgram = (download: Download, { path }: ProgramOptions): AnyResource =>
-  showingVersion(path, download, programDownload(path, { ...download, mode: 0o755 }, startProgram));
+  showingVersion(path, download, programDownload(path, { ...rootFile, ...download, mode: 0o755 }, startProgram));
 
 function archiveMembers<Vars extends ReleaseVars>(
   download: Download,

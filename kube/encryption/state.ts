@@ -1,5 +1,5 @@
 import { command, file, type Probe, type Resource, type Script, type Secret, sh, waitFor } from '../../lib/index.ts';
-import { composedSecret, named } from '../../lib/internal.ts';
+import { composedSecret, named, rootFile } from '../../lib/internal.ts';
 import { staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { adminConf } from '../paths.ts';
 import { encryptionFile, findEncryptionPath, identity, type Providers } from './config.ts';
@@ -64,7 +64,7 @@ export const keyFileKind = 'encryption-keys';
 
 /** Writes one version of the file. A run writes several, so each has its own `id`, and none is a `file` to the engine. */
 export function keyFile(id: string, change: string, content: Secret<string>): Resource<unknown> {
-  const written: Resource<unknown> = file(encryptionFile, { content, mode: 0o600 });
+  const written: Resource<unknown> = file(encryptionFile, { ...rootFile, content, mode: 0o600 });
   return {
     kind: keyFileKind,
     id,

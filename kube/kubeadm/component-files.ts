@@ -16,7 +16,7 @@ import {
   sh,
   symlink,
 } from '../../lib/index.ts';
-import { memoize } from '../../lib/internal.ts';
+import { memoize, rootDirectory, rootFile } from '../../lib/internal.ts';
 
 /** The program of each component that can have files, by its name in the vars. */
 export const fileComponents = {
@@ -99,8 +99,8 @@ export const listFileSets = (all: ComponentFiles | undefined, components = fileC
 
 /** Writes the files for root only. This affects no component until its manifest or flags name the directory. */
 export const fileSetResources = ({ directory: path, files }: FileSet): readonly AnyResource[] => [
-  directory(path, { mode: 0o700 }),
-  ...Object.entries(files).map(([name, content]) => file(`${path}/${name}`, { content, mode: 0o600 })),
+  directory(path, { ...rootDirectory, mode: 0o700 }),
+  ...Object.entries(files).map(([name, content]) => file(`${path}/${name}`, { ...rootFile, content, mode: 0o600 })),
 ];
 
 /** Makes the paths in a pod's flags valid on the host too, for backups, scanners and the operator. */

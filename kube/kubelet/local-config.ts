@@ -1,7 +1,7 @@
 import { posix } from 'node:path';
 import type { AnyResource, Writer } from '../../lib/index.ts';
 import { type Context, file, type Probe, type Script, service, sh, waitFor, withRollback } from '../../lib/index.ts';
-import { roleRecord, rollbackDir, type SettingChange, sections, withoutEntries } from '../../lib/internal.ts';
+import { roleRecord, rollbackDir, rootFile, type SettingChange, sections, withoutEntries } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withDiagnosis } from '../diagnosis/host-wait.ts';
 import { hasJoined } from '../drift/node-state.ts';
@@ -133,7 +133,7 @@ async function applyPlans(
   }
 
   if (plans.instance.text !== current.instance)
-    await context.ensure(file(instanceFile, { content: plans.instance.text }));
+    await context.ensure(file(instanceFile, { ...rootFile, content: plans.instance.text }));
 
   const mustCheck = changes.length > 0 || current.isUnconfirmed;
   if (!mustCheck && current.present.length === 0 && !hasKubeletSettings(settings)) return;
@@ -141,8 +141,8 @@ async function applyPlans(
   const sets = listFileSets(settings.files && { kubelet: settings.files });
   const named = sets.flatMap(componentFiles);
   const files = [
-    file(path, { content: desired.text, mode: current.mode }),
-    file(flagsFile, { content: desired.flags }),
+    file(path, { ...rootFile, content: desired.text, mode: current.mode }),
+    file(flagsFile, { ...rootFile, content: desired.flags }),
   ];
   const restartOn = [...files, ...named.filter(({ kind }) => kind === 'file')];
   const update = [

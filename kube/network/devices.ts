@@ -1,4 +1,5 @@
 import { type AnyResource, file } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 
 /** Whether a network plugin or a container runtime created this interface. */
 export const isClusterDevice = (name: string): boolean =>
@@ -13,4 +14,7 @@ export const networkdDropIn = '/etc/systemd/networkd.conf.d/90-konverge.conf';
  * reads this file first, so it needs no restart.
  */
 export const foreignRoutesKept = (): AnyResource =>
-  file(networkdDropIn, { content: '[Network]\nManageForeignRoutes=no\nManageForeignRoutingPolicyRules=no\n' });
+  file(networkdDropIn, {
+    ...rootFile,
+    content: '[Network]\nManageForeignRoutes=no\nManageForeignRoutingPolicyRules=no\n',
+  });

@@ -4,6 +4,7 @@ import { backupProgram, backupTimer, backupTimerAbsent, scheduledBackupDir } fro
 import { backupSettings, backupVars } from '../../kube/backup/vars.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineRole, file, type Script, service, sh, unit } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 
 const backupScheduleVars = z.strictObject({
   ...backupVars.pick({ cluster: true, versions: true }).shape,
@@ -29,7 +30,7 @@ export const backupSchedule = defineRole({
     const createArchive = archiveScript(vars, hostApiServer(host, vars), `${scheduledBackupDir}/.new`, controlPlanes);
     const timerUnit = unit(backupTimer, { content: template('konverge-backup.timer.ejs', { schedule }) });
     await ensure(
-      file(backupProgram, { content: backupScript(createArchive, cluster, keep).text, mode: 0o700 }),
+      file(backupProgram, { ...rootFile, content: backupScript(createArchive, cluster, keep).text, mode: 0o700 }),
       unit('konverge-backup.service', { content: template('konverge-backup.service.ejs', { program: backupProgram }) }),
       timerUnit,
       service(backupTimer, { enabled: true, running: true, restartOn: [timerUnit] }),

@@ -1,6 +1,7 @@
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { prepareRelease } from '../../kube/downloads/release.ts';
 import { absent, defineRole, file, service, sh, unit, waitFor, withRollback } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { proxyRecordUpdates, removeLeftoversIfAsked } from './leftovers.ts';
 import { address, configPath, proxyFile, unitName } from './paths.ts';
 import { choosePullSettings } from './pulls.ts';
@@ -28,7 +29,7 @@ export const buildkit = defineRole({
       members: ['bin/buildkitd', 'bin/buildctl'],
     });
     const files = [
-      file(configPath, { content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
+      file(configPath, { ...rootFile, content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
       ...proxy.files,
       unit(unitName, { content: template('buildkit.service.ejs', { address, config: configPath, ...proxy }) }),
     ];

@@ -9,7 +9,7 @@ import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane
 import { markerDir } from '../../kube/paths.ts';
 import { clusterVersionsProbe } from '../../kube/upgrade/versions.ts';
 import { type Context, defineRole, image, type Probe, sh } from '../../lib/index.ts';
-import { mirroredDownload, named, planned } from '../../lib/internal.ts';
+import { mirroredDownload, named, planned, rootFile } from '../../lib/internal.ts';
 
 const calicoImagesVars = calicoVars
   .pick({
@@ -46,7 +46,7 @@ export const calicoImages = defineRole({
 
 async function downloadManifest({ ensure, read }: Context, { source }: CalicoImagesVars): Promise<void> {
   const images = await read(manifestImagesProbe(source.sha256));
-  if (images.length === 0) await ensure(mirroredDownload(nextManifestPath, source));
+  if (images.length === 0) await ensure(mirroredDownload(nextManifestPath, { ...rootFile, ...source }));
 }
 
 async function pullManifestImages(context: Context, vars: CalicoImagesVars): Promise<void> {

@@ -5,7 +5,7 @@ import { type CalicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
-import { mirroredDownload } from '../../lib/internal.ts';
+import { mirroredDownload, rootFile } from '../../lib/internal.ts';
 import { prepareChange } from './running-calico.ts';
 import { calicoInput, checkVars, chooseCalico } from './vars.ts';
 
@@ -25,7 +25,7 @@ export const calico = defineRole({
     // Every control-plane node downloads the manifest, so that any of them can apply it.
     const isApplied = await applyClusterManifest(context, vars, {
       name: 'calico',
-      kept: mirroredDownload(calicoManifestPath, vars.source),
+      kept: mirroredDownload(calicoManifestPath, { ...rootFile, ...vars.source }),
       path: calicoManifestPath,
       sha256: vars.source.sha256,
       objects: (documents) => calicoObjects(documents, settings),

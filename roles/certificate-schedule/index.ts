@@ -13,6 +13,7 @@ import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/
 import { cappedRenewBelow, certificateDays, minRenewBelow } from '../../kube/etcd/external/vars.ts';
 import { clusterShape, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { type Context, defineRole, file, pkg, sh, timer } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { kubeconfig } from '../kubeconfig/index.ts';
 import { type EtcdRenewal, signerScript } from './etcd.ts';
 import { memberRenewalScript, renewalScript } from './script.ts';
@@ -69,7 +70,7 @@ async function ensureRenewalTimer(context: Context, vars: ScheduleVars, etcdRene
   const program = isOnlyMember ? memberRenewalScript(etcdRenewal) : renewalScript(input);
   await ensure(
     pkg('openssl'),
-    file(renewalProgram, { content: program.text, mode: 0o700 }),
+    file(renewalProgram, { ...rootFile, content: program.text, mode: 0o700 }),
     timer(renewalTimer, {
       onCalendar: vars.schedule,
       randomizedDelay: 3600,
@@ -92,6 +93,7 @@ async function ensureSignerTimer(context: Context, vars: ScheduleVars, etcdRenew
   }
   await ensure(
     file(signerProgram, {
+      ...rootFile,
       content: signerScript(host.address, clients, etcdRenewal.certificateDays).text,
       mode: 0o700,
     }),

@@ -1,5 +1,6 @@
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { type AnyResource, type Context, file, type Script, sh } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { paths } from './paths.ts';
 import type { ChronyVars } from './vars.ts';
 
@@ -15,7 +16,7 @@ export function configFile({ facts, template }: Context, vars: ChronyVars): AnyR
 
   return showingSetting(
     sources,
-    file(os.conf, { content, validate: (candidate) => sh`chronyd -p -f ${candidate}`, backup: true }),
+    file(os.conf, { ...rootFile, content, validate: (candidate) => sh`chronyd -p -f ${candidate}`, backup: true }),
   );
 }
 

@@ -16,7 +16,7 @@ import {
   sh,
   sourceFor,
 } from '../../lib/index.ts';
-import { composedSecret, getAtPath, isAtLeast, memoize, startedAfter } from '../../lib/internal.ts';
+import { composedSecret, getAtPath, isAtLeast, memoize, rootFile, startedAfter } from '../../lib/internal.ts';
 import {
   type ConfigVersion,
   configVersion,
@@ -38,6 +38,7 @@ const containerdPath = '/usr/local/bin/containerd';
 /** Returns config.toml, which containerd validates before it is written. */
 export const configFile = (context: Context, vars: ContainerdVars): AnyResource =>
   file(configPath, {
+    ...rootFile,
     ...renderConfig(context, vars, resolveRegistries(vars)),
     validate: (candidate) => sh`${containerdPath} --config ${candidate} config dump >/dev/null`,
     backup: true,

@@ -21,6 +21,7 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { registryFolder } from './config.ts';
 import type { ContainerdVars } from './vars.ts';
 
@@ -45,7 +46,9 @@ export const renderRegistries = (
   });
 
 export const registryFiles = (context: Context, vars: ContainerdVars): readonly AnyResource[] =>
-  renderRegistries(context, resolveRegistries(vars)).map(({ path, ...options }) => file(path, options));
+  renderRegistries(context, resolveRegistries(vars)).map(({ path, ...options }) =>
+    file(path, { ...rootFile, ...options }),
+  );
 
 /** A cluster gives this role its `source`, and reports these notes with the lines of its vars. */
 export function noteMirrorPaths({ note }: Context, { registries, installsTools }: ContainerdVars & ToolVars): void {

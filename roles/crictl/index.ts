@@ -1,6 +1,7 @@
 import { prepareRelease } from '../../kube/downloads/release.ts';
 import { criSocket } from '../../kube/paths.ts';
 import { defineRole, file } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { crictlVars } from './vars.ts';
 
 /** Installs crictl and points it at containerd, so that it does not try its deprecated default endpoints. */
@@ -13,6 +14,7 @@ export const crictl = defineRole({
 
     const release = await prepareRelease(context, vars, { name: 'crictl', members: ['crictl'] });
     const config = file('/etc/crictl.yaml', {
+      ...rootFile,
       content: template('crictl.yaml.ejs', { socket: criSocket, timeout: vars.timeout }),
     });
 

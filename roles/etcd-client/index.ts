@@ -19,7 +19,7 @@ import {
   pkg,
   refused,
 } from '../../lib/index.ts';
-import { planned, problemIf } from '../../lib/internal.ts';
+import { planned, problemIf, rootDirectory, rootFile } from '../../lib/internal.ts';
 
 const { absolutePath } = fields;
 
@@ -67,7 +67,7 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
   await ensure(
     // The etcd role already installs etcdctl on etcd hosts.
     host.groups.includes(vars.etcdGroup) ? openssl : etcdctl.install({ beforePrograms: [openssl] }),
-    directory(dirname(vars.certFile), { mode: 0o700 }),
+    directory(dirname(vars.certFile), { ...rootDirectory, mode: 0o700 }),
     etcdKubeletDropInAbsent,
   );
 
@@ -84,7 +84,7 @@ async function run(context: Context, vars: EtcdClientVars): Promise<void> {
 
   const replace = await readCertificateToReplace(context, identity.files, vars.forceRenewal);
   const lifetime = { days: vars.certificateDays, renewBelow: cappedRenewBelow(vars), replace };
-  await ensure(file(vars.caFile, { content: signer.pem }), issuedCertificate(identity, signer, lifetime));
+  await ensure(file(vars.caFile, { ...rootFile, content: signer.pem }), issuedCertificate(identity, signer, lifetime));
 }
 
 interface Signer {

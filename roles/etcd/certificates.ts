@@ -23,7 +23,7 @@ import {
   secret,
   sh,
 } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { planned, rootFile } from '../../lib/internal.ts';
 
 interface CertificateInputs {
   readonly peers: readonly Peer<CaState>[];
@@ -45,7 +45,7 @@ export async function ensureCertificates(
 ): Promise<readonly AnyResource[]> {
   const { host, ensure } = context;
   const pem = await obtainCa(context, vars, inputs);
-  const restartOn = pem === undefined ? [] : [file(caFiles.certFile, { content: pem })];
+  const restartOn = pem === undefined ? [] : [file(caFiles.certFile, { ...rootFile, content: pem })];
   if (restartOn.length > 0) await ensure(...restartOn);
   const identity = memberIdentity(host);
   const replace = await readCertificateToReplace(context, identity.files, vars.forceRenewal);
@@ -68,7 +68,7 @@ async function obtainCa(context: Context, vars: EtcdVars, inputs: CertificateInp
   if (decision.action === 'copy') {
     const source = peers.find(({ name }) => name === decision.from);
     if (source?.reach === undefined) throw refused('the host with the etcd CA is no longer reachable');
-    await ensure(file(caFiles.keyFile, { content: await source.reach.read(caKeyProbe), mode: 0o600 }));
+    await ensure(file(caFiles.keyFile, { ...rootFile, content: await source.reach.read(caKeyProbe), mode: 0o600 }));
     return source.state?.pem;
   }
   if (createdByEarlierHost) {

@@ -25,7 +25,7 @@ import {
   takeover,
   unit,
 } from '../../lib/index.ts';
-import { archiveReceipts, minorVersion } from '../../lib/internal.ts';
+import { archiveReceipts, minorVersion, rootDirectory } from '../../lib/internal.ts';
 import { memberFlags } from './flags.ts';
 
 interface Installation {
@@ -57,7 +57,7 @@ export function etcdInstallation({ facts, host, template, check }: Context, vars
       pkg('openssl'),
       etcdAccount(vars.dataDir),
       binaries,
-      directory(pkiFolder),
+      directory(pkiFolder, rootDirectory),
       directory(vars.dataDir, { mode: 0o700, owner: account, group: account }),
       etcdKubeletDropInAbsent,
       unitFile,

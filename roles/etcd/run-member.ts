@@ -17,7 +17,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { planned } from '../../lib/internal.ts';
+import { planned, rootFile } from '../../lib/internal.ts';
 import {
   canReachQuorum,
   decideMember,
@@ -63,7 +63,7 @@ export async function startMember(
     await ensure(transferLeadership(host.name, localEtcdctl(host.address)));
   }
   await ensure(
-    file(memberMarker, { content: 'The data of etcd.service on this host is of konverge’s making.\n' }),
+    file(memberMarker, { ...rootFile, content: 'The data of etcd.service on this host is of konverge’s making.\n' }),
     etcdService,
   );
 }
@@ -110,7 +110,10 @@ function initialEnvFile(
 ) {
   const members = formatInitialCluster(via?.state?.members ?? [], host);
   const state = steps.includes('bootstrap') ? 'new' : 'existing';
-  return file(initialEnv, { content: initialEnvironment({ state, token, address: host.address, members }) });
+  return file(initialEnv, {
+    ...rootFile,
+    content: initialEnvironment({ state, token, address: host.address, members }),
+  });
 }
 
 /** Removes the initial cluster settings; the unit template explains why. In a dry run, the file was never written. */

@@ -7,6 +7,7 @@ import {
   firewalldIsStarted,
   memoize,
   named,
+  rootFile,
   splitNetworks,
   summarizeAddresses,
 } from '../../lib/internal.ts';
@@ -51,6 +52,7 @@ export function policies(
 
 const policy = (name: string, egressZone: 'HOST' | 'ANY', rules: readonly string[]): AnyResource =>
   file(policyPath(name), {
+    ...rootFile,
     content: `<?xml version="1.0" encoding="utf-8"?>
 <policy target="CONTINUE">
   <short>${name}</short>
@@ -71,6 +73,7 @@ export const hasFirewalld2 = ({ id, family, major }: Facts['os']): boolean =>
  */
 export const podZone = (podSubnets: readonly string[]): AnyResource =>
   file('/etc/firewalld/zones/konverge-subnets.xml', {
+    ...rootFile,
     content: `<?xml version="1.0" encoding="utf-8"?>
 <zone>
   <short>konverge-subnets</short>
@@ -117,11 +120,11 @@ export function serviceFile(name: string, ports: readonly Port[], family: Facts[
       current: printPorts,
       desired: ports.map(({ what }) => what).filter((what) => what.includes('/')),
     },
-    file(servicePath(name), { content: serviceXml(name, numbered) }),
+    file(servicePath(name), { ...rootFile, content: serviceXml(name, numbered) }),
   );
   if (family === 'rhel' && ports.some(({ what }) => what === 'ipencap')) return current;
   // Earlier releases wrote the names. Where they work, that file stays and firewalld is not reloaded.
-  const earlier = file(servicePath(name), { content: serviceXml(name, ports) });
+  const earlier = file(servicePath(name), { ...rootFile, content: serviceXml(name, ports) });
   const resource: typeof current = {
     ...current,
     ...(earlier.evidence && { evidence: earlier.evidence }),

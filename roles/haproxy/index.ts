@@ -3,6 +3,7 @@ import { haproxyConfig, selinuxRules, validateConfig } from '../../kube/endpoint
 import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { defineRole, file, pkg, service, sh, takeover, withRollback } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { listenersAreFree, noteWrongBackends } from './checks.ts';
 import { checkVars, defaultBackends, haproxyVars } from './vars.ts';
 
@@ -26,6 +27,7 @@ export const haproxy = defineRole({
     const config = showingSetting(
       { name: 'listeners', current: printListeners, desired: [listener, liveness] },
       file(haproxyConfig, {
+        ...rootFile,
         content: template('haproxy.cfg.ejs', { ...vars, backends, bind, adminSocket: adminPaths.socket }),
         validate: validateConfig,
         backup: true,

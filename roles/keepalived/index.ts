@@ -1,6 +1,7 @@
 import { checkScript, keepalivedConfig } from '../../kube/endpoint/haproxy.ts';
 import { findVipInterface } from '../../kube/endpoint/vip-interface.ts';
 import { defineRole, file, pkg, refused, service, sh, takeover, withRollback } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { checkVars, defaultMembers, keepalivedVars } from './vars.ts';
 import { reportingVipChange } from './vip-change.ts';
 
@@ -17,7 +18,7 @@ export const keepalived = defineRole({
     if ('message' in vipInterface) throw refused(vipInterface.message, { fix: vipInterface.fix });
 
     const scriptPath = checkScript[facts.os.family];
-    const script = file(scriptPath, { content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
+    const script = file(scriptPath, { ...rootFile, content: template('check-haproxy.sh.ejs', vars), mode: 0o755 });
 
     const content = secretTemplate('keepalived.conf.ejs', {
       ...vars,
@@ -34,6 +35,7 @@ export const keepalived = defineRole({
       vars.vip,
       vipInterface.device,
       file(keepalivedConfig, {
+        ...rootFile,
         content,
         mode: 0o600,
         backup: true,

@@ -18,6 +18,7 @@ import {
   unit,
   withRollback,
 } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import { haproxy } from '../haproxy/index.ts';
 
 const localHaproxyVars = z.strictObject({
@@ -41,6 +42,7 @@ export const localHaproxy = defineRole({
     const { ensure, facts, template } = context;
     const installed = pkg('haproxy');
     const configFile = file(localConfig, {
+      ...rootFile,
       content: template('haproxy.cfg.ejs', { localhostPort: undefined, ...vars, adminSocket: localAdminPaths.socket }),
       validate: validateConfig,
     });

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
-import { manifestKinds } from '../../lib/internal.ts';
+import { manifestKinds, rootFile } from '../../lib/internal.ts';
 
 const mirrorVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
@@ -23,6 +23,7 @@ export const mirror = defineRole({
       throw refused('bundles include a web server only for Debian', { fix: 'serve the bundle from a Debian host' });
     }
     const configFile = file(config, {
+      ...rootFile,
       content: template('nginx.conf.ejs', { folder, port, manifests }),
       validate: (candidate) => sh`nginx -q -t -c ${candidate}`,
     });

@@ -6,7 +6,7 @@ import { applyClusterManifest, type ClusterManifest, parseDocuments } from '../.
 import { namedObject } from '../../kube/manifests/kube-object.ts';
 import { networkManifestPath as path } from '../../kube/paths.ts';
 import { badInput, defineRole, fields, file } from '../../lib/index.ts';
-import { findYamlCharacter, mirroredDownload } from '../../lib/internal.ts';
+import { findYamlCharacter, mirroredDownload, rootFile } from '../../lib/internal.ts';
 import { noteLeftovers } from './leftovers.ts';
 
 const networkManifestVars = z.strictObject({
@@ -54,8 +54,8 @@ export const networkManifest = defineRole({
 });
 
 function manifestSource({ text = '', source }: NetworkManifestVars): Pick<ClusterManifest, 'kept' | 'text' | 'sha256'> {
-  if (source !== undefined) return { kept: mirroredDownload(path, source), sha256: source.sha256 };
-  return { kept: file(path, { content: text }), text, sha256: hash('sha256', text) };
+  if (source !== undefined) return { kept: mirroredDownload(path, { ...rootFile, ...source }), sha256: source.sha256 };
+  return { kept: file(path, { ...rootFile, content: text }), text, sha256: hash('sha256', text) };
 }
 
 /** @throws BadInput if a document is not a Kubernetes object */

@@ -15,6 +15,7 @@ import {
   dnfConflictsScript,
   protectUrlCredentials,
   repoConflictError,
+  rootFile,
 } from '../../lib/internal.ts';
 import { type Kept, nothingKept, readKeptAptRepos, readKeptDnfRepos } from './kept-repos.ts';
 import { debianComponents, isEnabledSection } from './other-repos.ts';
@@ -61,7 +62,10 @@ async function rockyMirror(
       kept: keptInBase,
       findConflicts: () => dnfConflictsScript(base, ['baseos', 'appstream', 'crb']),
     }),
-    file(extras, withKept(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }), keptInExtras)),
+    file(extras, {
+      ...rootFile,
+      ...withKept(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }), keptInExtras),
+    }),
   ];
 }
 
@@ -101,7 +105,7 @@ async function debianMirror(context: Context, vars: PackageReposVars): Promise<r
       kept: keptInSources,
       findConflicts: (text) => aptConflictsScript({ path: sources, text, uris: [debian, security], besideMain: false }),
     }),
-    file(list, withKept(template('sources.list.ejs', {}), keptInList)),
+    file(list, { ...rootFile, ...withKept(template('sources.list.ejs', {}), keptInList) }),
   ];
 }
 
@@ -143,7 +147,7 @@ function managedRepoFile(
   path: string,
   { sources, contentFor, kept, findConflicts }: RepoFileOptions,
 ): Resource<RepoFileState> {
-  const buildFile = (before: string) => file(path, withKept(contentFor(before), kept));
+  const buildFile = (before: string) => file(path, { ...rootFile, ...withKept(contentFor(before), kept) });
   const { kind, id, probe } = buildFile('');
   return {
     kind,

@@ -11,7 +11,7 @@ import {
   file,
   sh,
 } from '../../lib/index.ts';
-import { hasUrlCredentials, protectUrlCredentials } from '../../lib/internal.ts';
+import { hasUrlCredentials, protectUrlCredentials, rootFile } from '../../lib/internal.ts';
 import { proxiedRepositories } from './repositories.ts';
 
 const proxyAndCaVars = z.strictObject({
@@ -62,7 +62,7 @@ function trustStoreResources({ facts }: Context, trustedCAs: string | undefined)
   // In a reproducibly built image, all files have the same modification time.
   const isUnmodified = sh`{ [ -e ${caBundle} ] && [ ! -e ${path} ] && [ ! ${folder} -nt ${caBundle} ]; }`;
   return [
-    trustedCAs === undefined ? absent(path) : file(path, { content: `${trustedCAs.trim()}\n` }),
+    trustedCAs === undefined ? absent(path) : file(path, { ...rootFile, content: `${trustedCAs.trim()}\n` }),
     command('system trust store', {
       changes: [{ path: `run ${update}` }],
       // Adding, replacing or removing a file makes the directory newer than the CA bundle.
@@ -93,7 +93,7 @@ function proxyResources({ facts, inventory }: Context, proxy: Proxy | undefined)
   return [
     block('/root/.curlrc', { name: blockName, content: curl, create: true, mode: 0o600 }),
     isDebian
-      ? file(apt, protectUrlCredentials(renderAptConfig(proxy)))
+      ? file(apt, { ...rootFile, ...protectUrlCredentials(renderAptConfig(proxy)) })
       : block('/etc/dnf/dnf.conf', { name: blockName, content: `proxy=${proxy.https}`, ...dnfMode }),
     proxiedRepositories(facts.os.family, proxy.except),
   ];

@@ -38,7 +38,7 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { assertNoProblems, named, planned, sections } from '../../lib/internal.ts';
+import { assertNoProblems, named, planned, rootFile, sections } from '../../lib/internal.ts';
 import { restore } from '../restore/index.ts';
 
 const restoreMemberVars = z.strictObject({
@@ -148,7 +148,7 @@ async function replaceMember(context: Context, vars: Vars, peer: Peer): Promise<
   const member = findEtcdMember({ ...context.host, members });
   const removal = member && checkMemberRemoval(members, member);
   if (removal?.allowed === false) throw refused(`etcd would lose its quorum: ${removal.sum}`, { fix: diagnoseFix });
-  await context.ensure(file(replaceMemberMarker, { content: '' }));
+  await context.ensure(file(replaceMemberMarker, { ...rootFile, content: '' }));
   await stopMember(context, vars);
   await handle.ensure(
     waitForQuorum(etcdctl),
@@ -204,7 +204,7 @@ async function joinMember({ host, check, ensure }: Context, vars: Vars, peer: Pe
   await peer.handle.ensure(learnerAdded(host, peer.etcdctl));
   if (vars.external) {
     const content = initialEnvironment({ state: 'existing', token: vars.cluster, address: host.address, members });
-    await ensure(file(initialEnv, { content }), service('etcd.service', { running: true }));
+    await ensure(file(initialEnv, { ...rootFile, content }), service('etcd.service', { running: true }));
   } else {
     const edit = { run: setEtcdFlag(parkedEtcdManifest, `--initial-cluster=${members}`), parse: () => undefined };
     await ensure(output('list the members in the manifest of etcd', edit), staticPodsStarted('etcd', ['etcd']));

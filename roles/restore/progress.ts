@@ -7,6 +7,7 @@ import {
 import { restoreMarker } from '../../kube/paths.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
 import { type AnyResource, type Context, file } from '../../lib/index.ts';
+import { rootFile } from '../../lib/internal.ts';
 import type { RestoreVars } from './vars.ts';
 
 /** Returns the ID in this host's marker file, or the ID of the new restore if there is none. */
@@ -30,4 +31,4 @@ export async function findRestore(
 }
 
 export const restoreRecorded = (vars: RestoreVars, id: string): AnyResource =>
-  file(restoreMarker, { content: formatRestoreMarker({ ...vars, id }) });
+  file(restoreMarker, { ...rootFile, content: formatRestoreMarker({ ...vars, id }) });

@@ -2,7 +2,7 @@
 
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { type Context, file, service, sh } from '../../lib/index.ts';
-import { serviceWithReload } from '../../lib/internal.ts';
+import { rootFile, serviceWithReload } from '../../lib/internal.ts';
 import type { SysctlEnvironment } from './overrides.ts';
 import { type SysctlVars, unmanagedDevicesFile } from './vars.ts';
 
@@ -14,7 +14,7 @@ export async function configureNetworkServices(
   if (keepForeignRoutes === true && environment.hasNetworkd) await ensure(foreignRoutesKept());
 
   if (!environment.hasNetworkManager || networkManager === 'leave') return;
-  const unmanaged = file(unmanagedDevicesFile, { content: unmanagedDevices(interfaces) });
+  const unmanaged = file(unmanagedDevicesFile, { ...rootFile, content: unmanagedDevices(interfaces) });
   await ensure(
     unmanaged,
     // nm-cloud-setup configures addresses from cloud metadata and overrides the routes of a running CNI plugin.

@@ -3,6 +3,8 @@ import { identifier } from '../sql.ts';
 import type { Cluster } from './cluster.ts';
 import type { PostgresVars } from './vars.ts';
 
+const rootFile = { mode: 0o644, owner: 'root', group: 'root' };
+
 type Settings = readonly (readonly [name: string, value: string | number | boolean])[];
 
 export const settingsPaths = ({ directory }: Cluster): { readonly reload: string; readonly restart: string } => ({
@@ -22,9 +24,11 @@ export function settingsFiles(
   const forRestart = all.filter((entry) => !forReload.includes(entry));
 
   return {
-    reload: file(paths.reload, { content: renderSettings(forReload) }),
+    reload: file(paths.reload, { ...rootFile, content: renderSettings(forReload) }),
     restart:
-      forRestart.length === 0 ? absent(paths.restart) : file(paths.restart, { content: renderSettings(forRestart) }),
+      forRestart.length === 0
+        ? absent(paths.restart)
+        : file(paths.restart, { ...rootFile, content: renderSettings(forRestart) }),
   };
 }
 

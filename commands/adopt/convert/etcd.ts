@@ -14,6 +14,7 @@ import {
 import { localEtcdctl } from '../../../kube/etcd/external/peers.ts';
 import { transferLeadership } from '../../../kube/etcd/member-changes.ts';
 import { command, file, sh } from '../../../lib/index.ts';
+import { rootFile } from '../../../lib/internal.ts';
 import { etcd } from '../../../roles/etcd/index.ts';
 import { kubespray, readEtcdEnv } from '../kubespray.ts';
 import { type Conversion, keptAside, previewed, restoreOnFailure } from './steps.ts';
@@ -58,7 +59,7 @@ export async function convertEtcd(conversion: Conversion): Promise<void> {
       // The old process creates files as root until it has stopped.
       const content = `[Service]\nExecStartPre=-+/bin/chown -R -H ${account}:${account} ${host.vars.etcd.dataDir}\n`;
       await ensure(
-        file(dropIn, { content }),
+        file(dropIn, { ...rootFile, content }),
         command('etcd member marker', {
           unless: sh`[ -e ${memberMarker} ]`,
           run: sh`mkdir -p ${posix.dirname(memberMarker)} && install -m 644 /dev/null ${memberMarker}`,

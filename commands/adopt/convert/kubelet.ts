@@ -9,7 +9,7 @@ import { flagsFile, withFlags } from '../../../kube/kubelet/files.ts';
 import { oneShot } from '../../../kube/one-shot.ts';
 import { adminConf, criSocket, kubeletConf, kubeletConfig } from '../../../kube/paths.ts';
 import { type AnyResource, file, sh } from '../../../lib/index.ts';
-import { isAtLeast, poll } from '../../../lib/internal.ts';
+import { isAtLeast, poll, rootFile } from '../../../lib/internal.ts';
 import { kubePackages } from '../../../roles/kube-packages/index.ts';
 import { waitForStableKubelet } from '../../../roles/kubelet-upgrade/internal.ts';
 import { isKubesprayNode, kubespray } from '../kubespray.ts';
@@ -54,9 +54,9 @@ function buildKubeletFiles({ host, settings, survey }: Conversion): readonly Any
   const directives = renderKeptDirectives(survey);
   return [
     ...listFileSets(settings.files, ['kubelet']).flatMap(fileSetResources),
-    file(kubeletConfig, { content: mergeConfigFields(readKubeletConfig(survey), settings.kubelet) }),
-    file(flagsFile, { content: withFlags('', buildKubeletFlags(host, settings)) }),
-    ...(directives === '' ? [] : [file(keptDropIn, { content: directives })]),
+    file(kubeletConfig, { ...rootFile, content: mergeConfigFields(readKubeletConfig(survey), settings.kubelet) }),
+    file(flagsFile, { ...rootFile, content: withFlags('', buildKubeletFlags(host, settings)) }),
+    ...(directives === '' ? [] : [file(keptDropIn, { ...rootFile, content: directives })]),
   ];
 }
 

@@ -7,6 +7,7 @@ import { type Combined, combine } from '../combine.ts';
 import { execution, runWith } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
 import { file } from '../files/file.ts';
+import { rootFile } from '../files/ownership.ts';
 import { withFindings } from '../findings.ts';
 import type { Remark } from '../note-ids.ts';
 import { unitSetting } from '../services/unit-name.ts';
@@ -128,7 +129,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
     ...(mailTo === undefined ? [] : [`MAILTO="${mailTo}"`]),
     `${schedule} ${user} ${isInline ? command.replaceAll('%', '\\%') : `/bin/sh ${scriptPath(name)}`}`,
   ];
-  const tableFile = file(tablePath(name), { content: `${rows.join('\n')}\n` });
+  const tableFile = file(tablePath(name), { ...rootFile, content: `${rows.join('\n')}\n` });
   const probe = withFindings(tableFile.probe, printObstacles(user), (obstacles) =>
     obstacles.map((obstacle) => describeObstacle(title, user, obstacle)),
   );
@@ -137,7 +138,7 @@ export function cronJob(name: string, options: CronJobOptions): Combined {
   // The table never names a script that does not exist.
   const parts = isInline
     ? [table, { resource: absent(label), label }]
-    : [{ resource: file(label, { content: `${jobHeader}\n${command}\n` }), label }, table];
+    : [{ resource: file(label, { ...rootFile, content: `${jobHeader}\n${command}\n` }), label }, table];
   const job = combineJob('cronJob', name, options, parts);
   return {
     ...job,

@@ -7,6 +7,7 @@ import { warn } from '../../core/warning.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Change, Probe, Resource, Writer } from '../contract.ts';
 import { file } from '../files/file.ts';
+import { rootFile } from '../files/ownership.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { secretInPublicFile } from '../files/privacy.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
@@ -71,7 +72,7 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
   const secretFix =
     'write the secret with file() and mode 0o600, and name that file in EnvironmentFile= or LoadCredential=';
 
-  const unitFile = file(path, { content, mode: 0o644 });
+  const unitFile = file(path, { ...rootFile, content, mode: 0o644 });
   // The mask occupies the path of the unit file, so the file is absent after unmasking.
   const unmaskedFile = ({ file: current, masked }: UnitState): FileState =>
     masked && dropIn === undefined ? { type: 'absent' } : current;

@@ -4,6 +4,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { file } from '../files/file.ts';
+import { rootFile } from '../files/ownership.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, probeWithFile } from '../files/with-file.ts';
 import { withFindings } from '../findings.ts';
@@ -45,7 +46,8 @@ export function kernelModule(
   if (invalid !== undefined)
     throw badInput(`${invalid} is not a valid kernel module name`, { fix: 'use a name such as br_netfilter' });
   const content = modules.map((name) => `${name}\n`).join('');
-  const bootFile = persist === undefined ? undefined : file(`/etc/modules-load.d/${persist}.conf`, { content });
+  const bootFile =
+    persist === undefined ? undefined : file(`/etc/modules-load.d/${persist}.conf`, { ...rootFile, content });
   const script = lines(findMissingScript(modules), findBlockingRulesScript(modules, persist !== undefined));
   return {
     ...kindWithTraits('kernelModule', { subjects: bootFile ? [fileSubject(bootFile.id)] : [] }),

@@ -3,6 +3,7 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { file } from '../files/file.ts';
+import { rootFile } from '../files/ownership.ts';
 import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { type Findings, findingsAfter, withFindings } from '../findings.ts';
@@ -85,7 +86,7 @@ export function sysctlsWithoutOverrideNotes(name: string, values: SysctlValues):
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
 
   const settings = parseSysctls(values);
-  const confFile = file(`/etc/sysctl.d/${name}`, { content: formatSysctls(settings) });
+  const confFile = file(`/etc/sysctl.d/${name}`, { ...rootFile, content: formatSysctls(settings) });
 
   return {
     ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),

@@ -9,6 +9,7 @@ import { localFile } from '../../local/sources.ts';
 import { withBatchedWrite } from '../batched-write.ts';
 import type { Change, PriorChanges, Resource } from '../contract.ts';
 import { toManageFile } from '../needs-root.ts';
+import { withOwnFaults } from '../own-faults.ts';
 import { withExistence } from '../subjects/existence.ts';
 import { initialFileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -125,7 +126,6 @@ export function fileWithDefaultMode(
       ...(options.replace === false && { subjects: [initialFileSubject(target)] }),
     }),
     id: path,
-    ...(isHidden && isPublicByDefault && { faults: [{ ...secretInPublicFile(path), at: findCurrentLine() }] }),
     needsRoot: (changes) => toManageFile(target, options, changes),
     ...checkUnnamedAttributes(withAccessNotes({ script, parse: parseFileState }, target, initial), [
       { path: target, declared, select: (state) => state },
@@ -145,6 +145,8 @@ export function fileWithDefaultMode(
   };
 
   withExistence(resource, ({ type }) => type !== 'absent');
+  if (isHidden && isPublicByDefault)
+    return withOwnFaults(resource, [{ ...secretInPublicFile(path), at: findCurrentLine() }]);
   if (mayExposeSecret) return withExposureCheck(resource, [target]);
   return allowBatching(resource, { target, options, ownershipFor, content, shown, keepsContent });
 }

@@ -99,7 +99,7 @@ export const listFiles = (resource: AnyResource): readonly PathClaim[] =>
   [...claimsOf(resource).values()].filter(({ type }) => type === 'file');
 
 /** Exits 0 if the file is as its package installed it. */
-export const isPackageDefault = (path: string): Script => sh`( ${defineFunctions()}
+export const isPackageDefault = (path: string): Script => sh`( ${defineTakeover()}
 is_package_default ${path} "$(sha256sum <${path} | cut -c 1-64)" )`;
 
 /** The same test as `has_header` in takeover.sh. */

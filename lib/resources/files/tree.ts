@@ -12,6 +12,7 @@ import type { Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { toWriteIn } from '../needs-root.ts';
+import { withOwnFaults } from '../own-faults.ts';
 import { undoneBy } from '../rollback/undo.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -90,7 +91,6 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
   const resource: Resource<TreeState> = {
     ...kindWithTraits('tree', { paths: 'sync', needsStamp: true, subjects: listSubjects(desired) }),
     id: path,
-    faults,
     needsRoot: () => toWriteIn(dest, options),
     ...checkUnnamedAttributes(treeProbe(dest, { entries, prune, exclude }), listFiles(desired)),
     diff: (state, { unprivilegedUid }) => planTree({ ...desired, unprivilegedUid }, state).changes,
@@ -100,7 +100,7 @@ export function tree(path: string, options: TreeOptions): Resource<TreeState> {
     ),
     ...undoneBy((state: TreeState) => undoTree(dest, planTree(desired, state), state)),
   };
-  return withExposureCheck(resource, listPrivateKeys(desired));
+  return withOwnFaults(withExposureCheck(resource, listPrivateKeys(desired)), faults);
 }
 
 const listFiles = (desired: DesiredTree): readonly ManagedFile<TreeState>[] =>

@@ -11,6 +11,7 @@ import { makeDirs } from '../files/selinux.ts';
 import { findingsOf, withFindings } from '../findings.ts';
 import type { PackageRepoOptions, RepositoryKey } from '../needs.ts';
 import { onlyRootCan } from '../needs-root.ts';
+import { withOwnFaults } from '../own-faults.ts';
 import { packageRepoSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { defineRefresh } from './apt.ts';
@@ -90,7 +91,7 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
     planRenewal(name, selectLayout(manager), key, expiry);
   const probe = withFindings(repoProbe(layouts.apt, layouts.dnf), printPrivate(Object.values(layouts)));
 
-  return {
+  const resource: Resource<PackageRepoState> = {
     ...kindWithTraits('packageRepo', { subjects: [packageRepoSubject(name)] }),
     id: name,
     needsRoot: onlyRootCan('manage repositories'),
@@ -116,9 +117,13 @@ export function packageRepo(name: string, options: PackageRepoOptions): Resource
       const after = probe.parse((await host.run(probe.script, { what: 'read the rpm keys' })).stdout);
       await reimportKey(host, layout, [...renewal(after).staleImports.keys()]);
     },
-    faults: [options.deb, options.rpm].flatMap((each) => (each === undefined ? [] : listKeyFaults(name, each.key))),
     needs: { repository: options },
   };
+  const keys = [options.deb, options.rpm].flatMap((each) => (each === undefined ? [] : [each.key]));
+  return withOwnFaults(
+    resource,
+    keys.flatMap((key) => listKeyFaults(name, key)),
+  );
 }
 
 /** Returns the key for a new definition if its URL has one that expires soon, which a fallback may extend. */

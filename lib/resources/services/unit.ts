@@ -14,6 +14,7 @@ import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file
 import { findingsAfter } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { notesFrom, type Remark } from '../note-ids.ts';
+import { withOwnFaults } from '../own-faults.ts';
 import { readFields } from '../parse.ts';
 import { type Undoable, undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -78,10 +79,9 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
     masked && dropIn === undefined ? { type: 'absent' } : current;
   const isNew = ({ load }: UnitState): boolean => dropIn === undefined && load === 'not-found';
   const keys = typeof content === 'string' ? listUncommonKeys(content) : [];
-  return {
+  const resource: Resource<UnitState> = {
     ...kindWithTraits('unit', { paths: 'write', hasOneContent: true }),
     id: unitFileName(name, dropIn),
-    ...(isSecret(content) && { faults: [{ ...secretInPublicFile(path, secretFix), at: findCurrentLine() }] }),
     needsRoot: onlyRootCan('write system units'),
     probe: {
       ...unitProbe(name, unitFile, keys),
@@ -109,6 +109,9 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
     ...pickRestartTrigger(unitFile),
     ...(name.endsWith('.socket') ? undoneWithListener(name) : undoneWithReload),
   };
+  return isSecret(content)
+    ? withOwnFaults(resource, [{ ...secretInPublicFile(path, secretFix), at: findCurrentLine() }])
+    : resource;
 }
 
 const reopening: Change = { path: 'open its new listener, if that changes', isDetail: true };

@@ -42,6 +42,16 @@ test('a secret in a file or a unit without a mode is refused with its line', asy
   expect(appliedChanges).toHaveLength(2);
 });
 
+test('a custom resource that calls the functions of such a file is refused too', async () => {
+  const inner = () => file('/etc/wrapped', { content: secret('correct-horse') });
+  const wrap = ({ probe, diff, apply }: ReturnType<typeof inner>) => ({ kind: 'wrapper', id: 'a', probe, diff, apply });
+  const exposed = { details: { id: 'secret-in-public-file' } };
+
+  await expect(ensuring(wrap(inner()))).rejects.toMatchObject(exposed);
+  expect(inner().refuse?.({ type: 'absent' })).toMatchObject(exposed);
+  expect(acceptNotes(inner(), 'secret-in-public-file').refuse?.({ type: 'absent' })).toBeUndefined();
+});
+
 test.each([ini, jsonKeys])('%o refuses a secret in a public file without a mode', async (keys) => {
   const values = { password: secret('correct-horse') };
   await expect(ensuring(keys('/etc/shop', { values }))).rejects.toThrow('every user can read it');

@@ -49,7 +49,7 @@ export function storeKustomization(from: RemoteKustomization | LocalKustomizatio
 
 const removeRendered = (directory: string): Script => sh`rm -f ${directory}/rendered-*`;
 
-const render = (target: string, path: string, before: Script, check: Script = sh`:`): Script => sh`set -e
+const render = (target: string, path: string, before: Script, check: Script = sh`:`): Script => sh`set -e +o pipefail
 umask 077
 ${before}
 ${defineRetry()}

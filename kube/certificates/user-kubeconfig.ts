@@ -48,7 +48,7 @@ cat >"$new"
 mv -fT "$new" "$f"
 chmod 600 "$f"`;
   return sh`[ -f ${adminConf} ] || { echo "${adminConf} does not exist: this host has not joined the cluster" >&2; exit 1; }
-home=$(getent passwd ${user} | cut -d: -f6)
+home=$(getent passwd ${user} | cut -d: -f6) || :
 [ -n "$home" ] || { echo "user ${user} does not exist on this host" >&2; exit 1; }
 if [ "$(id -u ${user})" = 0 ]; then HOME=$home sh -c ${copy.text} <${adminConf}
 else HOME=$home runuser -u ${user} -- sh -c ${copy.text} <${adminConf}; fi`;

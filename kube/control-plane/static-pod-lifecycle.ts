@@ -209,7 +209,7 @@ export function finishedRestart(pod: StaticPod, api: ApiServer): Resource<unknow
     run: sh`is_healthy() ( ${staticPodHealthCheck(pod, api)} ) >/dev/null 2>&1
 if is_healthy || [ "$(grep ' image: ' ${previous})" != "$(grep ' image: ' ${manifest})" ]; then exec rm -f ${previous}; fi
 touch ${previous} && mv -f ${previous} ${manifest} || exit 1
-${poll(sh`is_healthy`, { seconds: 400 })} || { { ${printCrashLogs}; } >&2; exit 1; }`,
+${poll(sh`is_healthy`, { seconds: 400 })} || { set +e; { ${printCrashLogs}; } >&2; exit 1; }`,
     timeout: 460,
   });
 }
@@ -248,7 +248,7 @@ export function restoreMissingManifests(settings: ClusterSettings): Resource<unk
     unless: sh`for f in ${required}; do [ -f "$f" ] || exit 1; done`,
     run: sh`for f in ${required}; do
   [ ! -f "$f" ] || continue
-  old=$(ls -1dt /etc/kubernetes/tmp/kubeadm-backup-manifests-*/"\${f##*/}" 2>/dev/null | head -n 1)
+  old=$(ls -1dt /etc/kubernetes/tmp/kubeadm-backup-manifests-*/"\${f##*/}" 2>/dev/null | head -n 1) || :
   [ -n "$old" ] || { echo "$f is missing, and kubeadm has no backup of it" >&2; exit 1; }
   cp -p "$old" "/etc/kubernetes/\${f##*/}.konverge" && mv -f "/etc/kubernetes/\${f##*/}.konverge" "$f" || exit 1
 done`,

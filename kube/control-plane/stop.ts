@@ -45,7 +45,7 @@ const etcdServiceStopped = sh`case $(systemctl is-active etcd.service) in inacti
 export function controlPlaneStopped({ external }: { readonly external: boolean }): Resource<unknown> {
   const pids = sh`$( ${printPids(external ? processNames : [...processNames, 'etcd'])})`;
   const podsStopped = sh`[ -z "${pids}" ]`;
-  const signal = (name: string): Script => sh`for pid in ${pids}; do kill -s ${name} "$pid"; done`;
+  const signal = (name: string): Script => sh`for pid in ${pids}; do kill -s ${name} "$pid" || :; done`;
   const serviceStopped = external ? etcdServiceStopped : sh`:`;
   return command('control plane', {
     changes: [{ path: 'stop the API server, controllers and etcd' }],

@@ -63,7 +63,7 @@ export function backendRestored(server: string, { socket, markers } = adminPaths
       : sh`[ ! -e ${marker} ]`,
     run: sh`${defineHelpers(socket)}
 ${waitUntil(sh`! is_down ${server}`)}
-admin ${`enable health apiservers/${server}; set server apiservers/${server} state ready`}
+admin ${`enable health apiservers/${server}; set server apiservers/${server} state ready`} || :
 ${waitUntil(sh`! { read_state ${server} && [ "$up" -ne 2 ]; }`)}
 rm -f ${marker}`,
     timeout: 300,

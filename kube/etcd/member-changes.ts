@@ -14,7 +14,7 @@ export function removeEtcdMember(member: EtcdMember, etcdctl: Script): Resource<
 list=$(e member list) || exit 1
 case $list in *${member.id},*) exit 1 ;; esac`,
     run: sh`${etcdctl}
-e member remove ${member.id}`,
+e member remove ${member.id} || exit`,
   });
 }
 

@@ -29,6 +29,7 @@ const finished = command("finish an interrupted change of containerd's settings"
   changes: [{ path: 'keep the previous settings for a rollback, unless containerd works with the new ones' }],
   unless: sh`for copy in ${paths.map(backupDir)}; do [ ! -d "$copy" ] || exit 1; done`,
   run: sh`trap '' HUP PIPE
+set +e +o pipefail
 ${wasFirstInstallation} || { ${isHealthy} && ${hasLoadedFiles}; } || ${passCopies} || exit
 ${discardBackups(paths)}`,
 });

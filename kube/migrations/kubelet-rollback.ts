@@ -26,7 +26,8 @@ const passCopies = passToRollback(kubeletService, {
 const finished = command("finish an interrupted change of the kubelet's settings", {
   changes: [{ path: 'keep the previous settings for a rollback, unless the kubelet works with the new ones' }],
   unless: sh`[ ! -d ${earlierCopies} ]`,
-  run: sh`if [ -s ${config} ] && [ -s ${flags} ]; then
+  run: sh`set +e +o pipefail
+if [ -s ${config} ] && [ -s ${flags} ]; then
   { ${hasLoadedFiles} && ${checkKubeletHealth} && ${checkStart}; } || ${passCopies} || exit
 fi
 rm -f ${config} ${flags} && rmdir ${earlierCopies}`,

@@ -144,7 +144,7 @@ export const stoppedEndpointPods = (pods: readonly OtherStaticPod[], node: strin
     what: 'stop the kubelet, and the pod that holds the endpoint',
     unless: sh`! systemctl is-active --quiet kubelet && [ -z "$(${printContainers(pods, node)})" ]`,
     run: sh`systemctl stop kubelet || exit 1
-${terminateOtherStaticPods()}`,
+${terminateOtherStaticPods()} || exit`,
     timeout: 420,
   });
 

@@ -14,6 +14,7 @@ import {
   lostFailure,
 } from '../resources/incomplete-output.ts';
 import { assertScript, type Script, showScript } from '../script/sh.ts';
+import { asWritten } from '../script/stop-on-failure.ts';
 import { assertExitCode, combinedOutput, parseStates } from './results.ts';
 
 /** A Writer that probes resources again in the same round trip as each command. */
@@ -98,7 +99,7 @@ export function createWriter(
       if (result.leftover !== undefined) notes.push(leftoverNote(command, result.leftover));
       output = options.secret === true ? '' : hide(combinedOutput(result));
       const reportable = options.secret === true ? { ...result, stdout: Buffer.alloc(0) } : result;
-      assertExitCode(reportable, options.okCodes ?? [0], command, showScript(script), hide);
+      assertExitCode(reportable, options.okCodes ?? [0], command, asWritten(showScript(script)), hide);
       return guardTruncatedStdout(withMaskedStderr(result, hide), command, script);
     },
     async upload(localPath, remotePath) {

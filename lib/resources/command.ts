@@ -3,6 +3,7 @@ import { omitUndefined } from '../core/objects.ts';
 import { secret as registerSecret } from '../core/secret.ts';
 import { isCalledByBuiltIn } from '../core/stack.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
+import { stopOnFailure } from '../script/stop-on-failure.ts';
 import {
   type Change,
   type CommandResult,
@@ -31,6 +32,7 @@ import {
 } from './unless.ts';
 
 interface RunOptions extends AttemptOptions {
+  /** It stops at its first failed statement or pipeline member. */
   readonly run: Script;
   /** A read-only check that exits 0 if there is nothing to do. Without it, `run` runs every time. */
   readonly unless?: Script;
@@ -138,7 +140,8 @@ function createRunner(
 
   return async (host, state, options) => {
     reportUnknownProgram(title, state, run);
-    return attempt(host, extend(exec.command(run)), { ...options, ...exec.input }).catch((error: unknown) => {
+    const script = extend(exec.command(stopOnFailure(title, run, runOptions)));
+    return attempt(host, script, { ...options, ...exec.input }).catch((error: unknown) => {
       throw isCommandFailure(error) ? error.with({ said: withCheckOutput(error.details.said ?? '', state) }) : error;
     });
   };

@@ -49,7 +49,7 @@ export function execution(title: string, { user, shell, cwd, env = {}, stdin }: 
   if (user !== undefined) checkAccountName(title, user);
   if (shell !== undefined && !/^[\w/][\w./+-]*$/.test(shell)) {
     throw badInput(`${title}: shell is not the name or path of a program`, {
-      fix: "write shell: 'bash', and set options in the script: set -o pipefail",
+      fix: "write shell: 'bash', and set options in the script: set -u",
     });
   }
   const inShell = (script: Script): Script => (shell === undefined ? script : runWith([shell], script));

@@ -5,6 +5,7 @@ import type { AnyResource } from '../resources/contract.ts';
 import { contentToBuffer, writtenContent } from '../resources/files/atomic-write.ts';
 import { claimsOf } from '../resources/files/claims.ts';
 import { type Script, sh } from '../script/sh.ts';
+import { asWritten } from '../script/stop-on-failure.ts';
 import type { ResourceObserver } from './assume-applied.ts';
 import type { FakeResponses, Responder } from './fake-session.ts';
 import { FakeMachine, type HostState } from './host-state.ts';
@@ -41,7 +42,7 @@ export function describeHosts(
           defaultOutput(owners.get(script)) ??
           unknownProbe(script, owners.get(script)),
         write(script) {
-          const output = reply?.(host, script.text) ?? '';
+          const output = reply?.(host, asWritten(script.text)) ?? '';
           recordWrite(machine, script);
           // An apply may run a probe.
           return output || (known(script) ?? '');

@@ -7,6 +7,7 @@ import type { Facts, OsFamily } from '../resources/facts/facts.ts';
 import { queryOf } from '../resources/query.ts';
 import { publishScripts } from '../script/sent-scripts.ts';
 import type { Script } from '../script/sh.ts';
+import { asWritten } from '../script/stop-on-failure.ts';
 import { fakeFacts } from './hosts.ts';
 
 /** Scripted output for hosts that execute nothing. */
@@ -35,7 +36,7 @@ const scriptedResponder = (host: string, { answer, reply }: FakeResponses): Resp
   family: 'debian',
   isReachable: answer(host, '') !== undefined,
   probe: ({ text }) => answer(host, text),
-  write: ({ text }) => reply?.(host, text) ?? '',
+  write: ({ text }) => reply?.(host, asWritten(text)) ?? '',
 });
 
 export const openFakeHost = (view: HostView, responses: FakeResponses): ConnectedHost =>

@@ -3,6 +3,7 @@ import type { Emit } from '../engine/emit.ts';
 import type { EventOfType, ResourceStatus, Undeclared } from '../report/events.ts';
 import type { Change } from '../resources/contract.ts';
 import { queryOf } from '../resources/query.ts';
+import { asWritten } from '../script/stop-on-failure.ts';
 
 /** A resource that differed from its desired state, a wait whose condition was not met at first, or a rollback. */
 export interface AppliedChange {
@@ -87,7 +88,10 @@ export function createRecorder(): Recorder {
       run(scripts, options = {}) {
         const [script] = scripts;
         if (options.repeatable !== true && script !== undefined && !unlistedQueries.has(queryOf(script)?.kind)) {
-          const ran = { text: script.text, stdin: Buffer.isBuffer(options.stdin) ? options.stdin.toString() : '' };
+          const ran = {
+            text: asWritten(script.text),
+            stdin: Buffer.isBuffer(options.stdin) ? options.stdin.toString() : '',
+          };
           written.set(session.host, [...(written.get(session.host) ?? []), ran]);
         }
         return session.run(scripts, options);

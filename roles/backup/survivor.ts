@@ -77,7 +77,8 @@ const defineCopyDatabase = shellFile(new URL('./copy-database.sh', import.meta.u
 /** Returns the output of `snapshot status`, which checks every page. A damaged database is a result, not a failure. */
 function copiedDatabase({ handle, database }: Survivor, isExternal: boolean): Resource<unknown, string> {
   const ctl = sh`ctl --endpoints=${clientUrl(handle.host.address)} ${memberClientFlags(isExternal)}`;
-  const run = sh`umask 077
+  const run = sh`set +e +o pipefail
+umask 077
 ${removal}
 remove_tree ${survivorFolder} && mkdir -p ${survivorFolder} || exit 1
 ${installEtcdTools(isExternal, currentManifest('etcd'))}

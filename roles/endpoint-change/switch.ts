@@ -90,7 +90,7 @@ done`;
   return command('/etc/hosts of host-network pods', {
     changes: [{ path: name, to: address || 'resolve by DNS' }],
     unless: eachOutdated(sh`exit 1`),
-    run: eachOutdated(sh`printf '%s\n' "$text" >"$file"`),
+    run: eachOutdated(sh`printf '%s\n' "$text" >"$file" || [ ! -e "$file" ]`),
   });
 }
 

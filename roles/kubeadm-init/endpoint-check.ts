@@ -109,7 +109,7 @@ kill $!; wait; rm -f running pid`;
 
 const stop: Script = sh`${removal}
 rm -f ${directory}/running
-${poll(sh`[ ! -e ${directory}/pid ]`, { seconds: 11, every: 0.2 })}
+${poll(sh`[ ! -e ${directory}/pid ]`, { seconds: 11, every: 0.2 })} || :
 remove_tree ${directory}`;
 
 /** The listener is temporary, so it is not reported as a change. */

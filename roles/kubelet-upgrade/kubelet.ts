@@ -61,7 +61,7 @@ export function restartedKubelet(name: string, version: string, stopFirst?: ApiS
     stopFirst === undefined
       ? sh``
       : sh`trap '' HUP PIPE
-( ${stopApiServer(stopFirst)} ) && ( ${stopOtherStaticPods} )`;
+( ${stopApiServer(stopFirst)} ) && ( ${stopOtherStaticPods} ) || :`;
   const isRestarted = sh`output=$( ( ${checkRunningVersion(version)} ) 2>&1 ) && ${checkKubeletHealth}`;
   return command(`restart the kubelet of ${name} at ${version}`, {
     changes: [{ path: 'kubelet', to: `restart at ${version}` }],

@@ -29,7 +29,7 @@ const hasReplacement = (context: Context, vars: OsPatchVars, state: HostState): 
 const apiServerStopped = (api: ApiServer): AnyResource =>
   temporary('stop the API server', {
     unless: sh`! systemctl -q is-active kubelet.service && ! ${printStaticPodPid('kube-apiserver')}`,
-    run: stopApiServer(api),
+    run: sh`set +e; ${stopApiServer(api)}`,
   });
 
 export const kubeletRunning: AnyResource = temporary('start the kubelet', {
@@ -87,7 +87,8 @@ const holdsVip = ({ endpoint, vip = endpoint }: Endpoint): Script => sh`ip -o ad
  */
 function deferNewConnections({ endpoint, vip = endpoint, endpointPort }: Endpoint): Script {
   const rule = ['INPUT', '-d', vip, '-p', 'tcp', '--syn', '--dport', `${endpointPort}`, '-j', 'DROP'];
-  return sh`list_clients() { ss -Htn state established src ${`${vip}:${endpointPort}`} | awk '{ print $4 }'; }
+  return sh`set +e
+list_clients() { ss -Htn state established src ${`${vip}:${endpointPort}`} | awk '{ print $4 }'; }
 long_lived=$(list_clients)
 sleep 0.5
 if setsid -f sh -c 'iptables -w -I "$@" && sleep 5 && iptables -w -D "$@"' sh ${rule} </dev/null >/dev/null 2>&1; then

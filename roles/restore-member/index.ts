@@ -190,7 +190,7 @@ const waitForQuorum = (etcdctl: Script): Resource<unknown> =>
 const corruptAlarmCleared = (etcdctl: Script): Resource<unknown> =>
   command('clear the alarm CORRUPT', {
     unless: lines(etcdctl, sh`alarms=$(e alarm list) && ! printf %s "$alarms" | grep -q CORRUPT`),
-    run: lines(etcdctl, sh`e alarm disarm`),
+    run: lines(etcdctl, sh`e alarm disarm || exit`),
   });
 
 async function joinMember({ host, check, ensure }: Context, vars: Vars, peer: Peer): Promise<void> {

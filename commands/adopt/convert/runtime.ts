@@ -25,6 +25,7 @@ const unpackagedRuntime: Resource<unknown> = command('runtime without packages',
   unless: sh`${selectRuntimePackages}
 [ $# = 0 ] && [ -x ${runcPath} ] && [ -f ${unitPath} ]`,
   run: sh`trap '' HUP PIPE
+set +e
 copy() { [ -x "$2" ] || { cp "$(command -v "$1")" "$2.part" && mv "$2.part" "$2"; }; }
 for name in ${programs}; do copy "$name" "/usr/local/bin/$name" || exit 1; done
 copy runc ${runcPath} || exit 1

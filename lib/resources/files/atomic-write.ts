@@ -5,6 +5,7 @@ import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { acceptDump } from '../../core/secret-mask.ts';
 import { assertScript, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
+import { stopOnFailure } from '../../script/stop-on-failure.ts';
 import type { Writer } from '../contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import type { EffectiveOwnership } from './effective-ownership.ts';
@@ -188,7 +189,7 @@ trap 'exit 143' HUP INT TERM
 temp_file "$temp" $dir_stat || exit
 ${strategy.createTemp}
 [ "$(wc -c <"$t")" -eq ${size} ] || exit 72
-${desired.validate === undefined ? sh`` : validateScript(desired.validate, temp)}
+${desired.validate === undefined ? sh`` : validateScript(toChecked(path, desired.validate), temp)}
 ${chownAndChmod(strategy.ownership, sh`"$t"`)} || exit 74
 [ ! "$old" ] || keep_attributes "$old" "$t" "$t.old" ${isSecret(content) ? 'no-acl' : ''} || exit 74
 selinux=
@@ -210,7 +211,14 @@ above=$PWD
 while [ "$above" ] && [ -O "$above" ]; do above=\${above%/*}; done
 if [ "$t" = "./$temp" ] && { [ ! "$above" ] || [ ! -O / ]; }; then ( cd /; ${validate(temp)}
 ); else ( exec 5<"$t"; cd /; ${validate('/proc/self/fd/5')}
-); fi </dev/null >&2 || exit 73`;
+); fi </dev/null >&2
+case $? in 0) ;; *) exit 73 ;; esac`;
+
+/** A validator in JavaScript may return the name of a program. */
+const toChecked =
+  (path: string, validate: Validator): Validator =>
+  (candidate) =>
+    stopOnFailure(`validate of ${path}`, sh`${validate(candidate)}`);
 
 const defineBackups = shellFile(new URL('./backups.sh', import.meta.url));
 

@@ -10,5 +10,5 @@ export const firewalldIsStarted: Script = sh`{ systemctl is-active --quiet firew
 
 /** Sets `$zone` to firewalld's default zone. */
 export const defaultZone: Script = sh`
-zone=$(sed -n 's/^DefaultZone=[[:space:]]*//p' /etc/firewalld/firewalld.conf 2>/dev/null)
+zone=$(sed -n 's/^DefaultZone=[[:space:]]*//p' /etc/firewalld/firewalld.conf 2>/dev/null) || :
 [ "$zone" ] || zone=public`;

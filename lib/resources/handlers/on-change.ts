@@ -2,6 +2,7 @@ import { badInput } from '../../core/errors.ts';
 import { groupBy } from '../../core/objects.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
+import { stopOnFailure } from '../../script/stop-on-failure.ts';
 import type { AnyResource, Ensurable, PriorChanges, Probe, Resource, ScriptOptions } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { execution } from '../exec-options.ts';
@@ -103,7 +104,10 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
       if (typeof run === 'function') {
         await run();
         await host.run(record, runOptions);
-      } else await attempt(host, runAndRecord(exec.command(run), record, okCodes), { ...runOptions, ...exec.input });
+      } else {
+        const command = exec.command(stopOnFailure(`onChange ${name}`, run, options));
+        await attempt(host, runAndRecord(command, record, okCodes), { ...runOptions, ...exec.input });
+      }
     },
     watches: watched.map((resource) => ({ resource, stamp: true, backup: false, isPerRole: true })),
   };

@@ -15,6 +15,7 @@ import { cronJobSubject } from '../subjects/subject.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
 import { existingTable, replacedTable } from './existing-table.ts';
 import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
+import { stoppingJob } from './stopping-job.ts';
 
 export interface CronJobOptions extends JobOptions {
   /** Five fields, such as `30 2 * * mon-fri`, or a nickname such as `@daily` (crontab(5)). */
@@ -114,6 +115,10 @@ function describeObstacle(title: string, user: string, obstacle: string): Remark
  */
 export function cronJob(name: string, options: CronJobOptions): Combined {
   checkJob('cronJob', name, options);
+  return stoppingJob(`cronJob ${name}`, options, (run) => buildCronJob(name, { ...options, run }));
+}
+
+function buildCronJob(name: string, options: CronJobOptions): Combined {
   const title = `cronJob ${name}`;
   const { run, user = 'root', shell, cwd, env, timeout, mailTo } = options;
   const schedule = parseCronSchedule(title, options.schedule);

@@ -8,6 +8,7 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 
 /** A command that the host runs on a schedule. All of it is stored in files that every user can read. */
 export interface JobOptions {
+  /** It stops at its first failed statement or pipeline member. */
   readonly run: Script;
   /** Default: root. */
   readonly user?: string;

@@ -2,6 +2,7 @@
 
 import { badInput } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
+import { checksPipelines } from '../../script/stop-on-failure.ts';
 import { execution } from '../exec-options.ts';
 import { absolutePath } from '../files/paths.ts';
 import { okCodesSchema } from '../run-options.ts';
@@ -36,7 +37,7 @@ const setting = (key: string, value: string | number | undefined): readonly stri
 
 const render = (rows: readonly string[]): string => `${[jobHeader, ...rows].join('\n')}\n`;
 
-/** Returns the contents of NAME.service and NAME.timer. @throws BadInput */
+/** Returns the contents of NAME.service and NAME.timer. `run` is used as it is. @throws BadInput */
 export function timerUnits(name: string, options: TimerOptions): { readonly service: string; readonly timer: string } {
   checkTimer(`timer ${name}`, options);
   const { run, user, shell, cwd, env = {}, envFile, timeout, okCodes } = options;
@@ -55,6 +56,8 @@ export function timerUnits(name: string, options: TimerOptions): { readonly serv
     ...setting('EnvironmentFile', envFile),
     ...setting('TimeoutStartSec', timeout),
     ...setting('SuccessExitStatus', okCodes?.join(' ')),
+    // A writer in a pipeline would otherwise fail with an error where it should get SIGPIPE.
+    ...(checksPipelines(run) ? ['IgnoreSIGPIPE=no'] : []),
     // The colon turns off systemd's own expansion of variables (systemd.service(5)).
     `ExecStart=:/bin/sh -c ${quoted(script.text.trim())}`,
   ]);

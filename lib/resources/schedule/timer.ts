@@ -18,6 +18,7 @@ import { timerSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { checkJob, checkJobName, checkRunnable, failedJobNoteId, jobHeader } from './job.ts';
 import { linkPath, reschedule, stampPath } from './reschedule.ts';
+import { stoppingJob } from './stopping-job.ts';
 import { type TimerOptions, timerUnits } from './timer-units.ts';
 
 export type { TimerOptions };
@@ -33,6 +34,10 @@ export type { TimerOptions };
  */
 export function timer(name: string, options: TimerOptions): Combined {
   checkJob('timer', name, options);
+  return stoppingJob(`timer ${name}`, options, (run) => buildTimer(name, { ...options, run }));
+}
+
+function buildTimer(name: string, options: TimerOptions): Combined {
   const units = timerUnits(name, options);
   const { onCalendar, every, user, shell } = options;
   const calendarCheck =

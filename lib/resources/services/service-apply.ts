@@ -2,6 +2,7 @@ import { commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { fault, refuseFault } from '../../core/faults.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
+import { stopOnFailure } from '../../script/stop-on-failure.ts';
 import type { Writer } from '../contract.ts';
 import { setFinalCheck } from '../final-checks.ts';
 import { findingsAfter } from '../findings.ts';
@@ -178,9 +179,11 @@ function validationError({ unit, plan }: ServiceUpdate, code: number, output: st
 }
 
 /** Sets `$warnings`. systemd does not notice a restored unit file by itself, because that is older than the loaded one. */
-const validationScript = ({ script, savedPaths }: Validation): Script => sh`
-if ! ( ${script}
-) </dev/null; then
+const validationScript = (unit: string, { script, savedPaths }: Validation): Script => sh`
+( ${stopOnFailure(`validate of ${unit}`, script)}
+) </dev/null
+code=$?
+if [ "$code" != 0 ]; then
   ${restoreFiles(savedPaths)}
   if ${savedPaths.some((path) => path.includes('/systemd/')) ? sh`:` : sh`[ "$(property NeedDaemonReload)" = yes ]`}; then systemctl daemon-reload; fi
   cat "$log" >&3
@@ -206,7 +209,7 @@ function applyScript(update: ServiceUpdate): Script {
     user !== undefined && pending !== undefined
       ? sh`systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'`
       : sh``,
-    validation === undefined ? sh`` : validationScript(validation),
+    validation === undefined ? sh`` : validationScript(unit, validation),
     action === 'reload' ? sh`` : discardCopies,
     running === false ? sh`systemctl stop -- ${unit} || fail 'could not be stopped'` : sh``,
     enabled === false ? sh`{ ${disableScript(id)}; } || fail 'could not be disabled'` : sh``,

@@ -32,6 +32,7 @@ import { type CallTracker, createCallTracker, createConflictCheck } from './guar
 import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import type { ProgramRun } from './invocation.ts';
+import { checkOnceScripts, type OnceScripts } from './once-scripts.ts';
 import { liveProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import { ensureInOrder } from './program-resource.ts';
 import { type FixFinder, parseProbeResult } from './results.ts';
@@ -225,7 +226,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
   const { role, dir, probes, calls, failures, checkHandlers } = execution;
   const host = target.host.name;
   const ensureContext = createEnsureContext(run, target, execution);
-  const { changes: earlierChanges } = historyOf(run.history, host, host);
+  const { changes: earlierChanges, onceScripts } = historyOf(run.history, host, host);
   const hasPlan = run.assertPlanned !== undefined;
   const call = { run, context: ensureContext, host: target.host, role, dir, hasPlan, earlierChanges };
   const assertNoConflicts = createConflictCheck(failures);
@@ -249,6 +250,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
           try {
             assertNoConflicts(resources);
             checkHandlers(host, resources, caller);
+            checkOnceScripts(onceScripts, resources, caller);
             run.packages?.record(target, role, resources);
             return await ensureInOrder(call, resources);
           } catch (thrown) {
@@ -348,6 +350,7 @@ interface HostHistory {
   readonly changes: EnsuredResource[];
   /** Orders those changes. */
   readonly applyQueue: ApplyQueue;
+  readonly onceScripts: OnceScripts;
   readonly stamped: NonNullable<EnsureContext['stamped']>;
 }
 
@@ -359,6 +362,7 @@ export function historyOf(history: RunHistory, host: string, target: string): Ho
       changes: [],
       applyQueue: createApplyQueue(),
       stamped: new Map(),
+      onceScripts: new Map(),
     }));
   return { ...get(target), changed: get(host).changed };
 }

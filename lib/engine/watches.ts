@@ -8,12 +8,13 @@ export interface CollectedWatch extends Pick<Watch, 'stamp' | 'backup'> {
 }
 
 interface Watcher extends Handler, Pick<Watch, 'isPerRole'> {
-  /** The `identify` of the resource that it watches, if that has a free id and needs a stamp. */
+  /** The `identify` of the resource that it watches, if that needs a stamp. */
   readonly watched: string | undefined;
 }
 
-/** Tells within one run whether two roles mean the same resource by a free id. It is never stored. */
-export const identify = (resource: AnyResource): string => `${resourceTitle(resource)}\n${resource.probe.script.text}`;
+/** Tells within one run whether two roles mean the same resource. It is never stored. */
+export const identify = (resource: AnyResource): string =>
+  hasFreeId(resource) ? `${resourceTitle(resource)}\n${resource.probe.script.text}` : resourceTitle(resource);
 
 /** By resource title, because each pass over a role creates new resource objects. */
 export type Watches = ReadonlyMap<string, CollectedWatch>;
@@ -24,7 +25,7 @@ export function collectWatches(resources: readonly AnyResource[], known: Watches
   for (const { kind, id, watches = [] } of resources) {
     for (const { resource, stamp, backup, isPerRole = false } of watches) {
       const title = resourceTitle(resource);
-      const watched = stamp && hasFreeId(resource) ? identify(resource) : undefined;
+      const watched = stamp ? identify(resource) : undefined;
       all.set(title, mergeWatches(all.get(title), { stamp, backup, handlers: [{ kind, id, isPerRole, watched }] }));
     }
   }
@@ -37,7 +38,7 @@ export const mergeWatches = (earlier: CollectedWatch | undefined, later: Collect
   handlers: [...(earlier?.handlers ?? []), ...later.handlers],
 });
 
-/** Lists the handlers, of any of these roles, that watch this very resource with a free id. */
+/** Lists the handlers, of any of these roles, that need a stamp of this very resource. */
 export function findHandlers(roles: readonly Watches[], resource: AnyResource): readonly Handler[] {
   const identity = identify(resource);
   return roles

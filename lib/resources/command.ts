@@ -17,7 +17,7 @@ import {
 import { evidenceOf } from './evidence.ts';
 import { type Execution, execution } from './exec-options.ts';
 import { toActAs } from './needs-root.ts';
-import { checkOnce, commandRecord, notRecorded } from './once.ts';
+import { checkOnce, commandRecord, notRecorded, onceScriptField } from './once.ts';
 import { parseOrThrow } from './parse.ts';
 import { type AttemptOptions, isCommandFailure, withAttempts } from './run-options.ts';
 import { kindWithTraits } from './traits.ts';
@@ -89,12 +89,13 @@ export function commandOnce(id: string, options: CommandOnceOptions): Resource<C
 
   const exec = execution(title, options);
   const record = commandRecord(id, options);
-  return commandResource(id, options, {
+  const resource = commandResource(id, options, {
     runCommand: createRunner(title, exec, options, record.after),
     probe: record.probe,
     notConverged: notRecorded,
     runsOnce: true,
   });
+  return { ...resource, ...onceScriptField(id, options) };
 }
 
 interface CommandParts {

@@ -5,7 +5,7 @@ import { checkHostData } from '../core/host-data.ts';
 import { isSecret } from '../core/secret.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { createUserStateDir, rootStateDir, statePath } from '../script/state-dir.ts';
-import type { Probe } from './contract.ts';
+import type { AnyResource, Probe } from './contract.ts';
 import { withFindings } from './findings.ts';
 import { shortHash } from './handlers/watch.ts';
 import { withId } from './note-ids.ts';
@@ -56,6 +56,24 @@ exit "$code"`;
 
   return { probe: withFindings(unlessProbe(sh`test -f ${record}`), sh`cat ${record}`, describe), after };
 }
+
+/** A copy of the resource keeps this key, and no field of a custom resource has it. */
+const onceKey = Symbol('once');
+
+interface RunsOnce {
+  /** `key` names the record, and `digest` tells the commands of one run apart. Neither is stored. */
+  readonly [onceKey]?: { readonly key: string; readonly digest: string };
+}
+
+/** Returns the field by which the engine finds two commands that share a record. */
+export function onceScriptField(id: string, { once, run, stdin = '', user, cwd, env = {} }: RecordedOptions): RunsOnce {
+  const variables = Object.entries(env).filter(([, value]) => !isSecret(value));
+  const setting = JSON.stringify([user, cwd, variables.toSorted(([a], [b]) => a.localeCompare(b))]);
+  const digest = shortHash(run.text, isSecret(stdin) ? '' : stdin.toString(), setting);
+  return { [onceKey]: { key: shortHash(id, once), digest } };
+}
+
+export const onceScriptOf = (resource: AnyResource & RunsOnce): RunsOnce[typeof onceKey] => resource[onceKey];
 
 const otherScriptNote = (once: string): string =>
   `another script has run under this id for ${once}, so this one does not run; to run it, change \`once\`, or the id if two commands share it`;

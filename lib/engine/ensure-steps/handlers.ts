@@ -29,14 +29,14 @@ function findWatchOfRole(call: EnsureCall, resource: AnyResource): CollectedWatc
   return own === undefined ? known : mergeWatches(known, own);
 }
 
-/** Returns what the known handlers need before the change. Those of other roles need stamps of their own for a free id. */
+/** Returns what the known handlers need before the change. Those of other roles get only their stamps. */
 function findWatch(
   call: EnsureCall,
   resource: AnyResource,
 ): (Watch & { readonly handlers: readonly Handler[] }) | undefined {
   const { role, listWatchesOfRoles } = call.context;
   const own = findWatchOfRole(call, resource);
-  const others = hasFreeId(resource) ? findHandlers(listWatchesOfRoles?.() ?? [], resource) : [];
+  const others = findHandlers(listWatchesOfRoles?.() ?? [], resource);
   if (own === undefined && others.length === 0) return undefined;
 
   const handlers = (own?.handlers ?? []).map(({ kind, id, isPerRole }) => ({

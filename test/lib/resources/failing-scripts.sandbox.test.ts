@@ -1,6 +1,7 @@
 // Each place where a user's script changes something.
 
 import { describe, expect, test } from 'vitest';
+import { host as fakeHost, fakeHosts } from '../../../entries/testing.ts';
 import {
   command,
   commandOnce,
@@ -17,7 +18,6 @@ import {
   withRollback,
 } from '../../../lib/index.ts';
 import { verbatimScript } from '../../../lib/script/sh.ts';
-import { host as fakeHost, fakeHosts } from '../../../entries/testing.ts';
 import { examplesOf, page } from '../../docs/pages.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 import { machine } from './machine.ts';
@@ -133,4 +133,15 @@ describe('a timer', () => {
     const report = sh`systemctl start shop; ! systemctl start copy-shop; systemctl is-failed copy-shop; systemctl is-active shop`;
     expect(await host.sh(report)).toBe('failed\nactive');
   }, 120_000);
+});
+
+test('a commandOnce may appear in two roles, and have another script in a later run', async () => {
+  const host = await sandboxHost();
+  const migrate = (role: string, version: number) =>
+    tasks(role, ({ ensure }) => ensure(commandOnce('migrate', { run: sh`: ${version}`, once: '1' })));
+  expect(await host.play([migrate('a', 1), migrate('b', 1)])).toEqual(['command migrate']);
+  expect(await host.play([migrate('a', 2), migrate('b', 2)])).toEqual([]);
+  await expect(host.play([migrate('a', 1), migrate('b', 2)])).rejects.toMatchObject({
+    details: { id: 'once-other-script' },
+  });
 });

@@ -78,7 +78,7 @@ describe.each(shells)('in %s', (shell) => {
   );
 
   test('a script does what it does in bash with errexit and pipefail', async () => {
-    const { script } = fc.letrec((tie) => ({
+    const { script } = fc.letrec<Record<'command' | 'pipeline' | 'script', string>>((tie) => ({
       command: fc.oneof(
         { maxDepth: 2 },
         fc.constantFrom('echo "a|b"', "echo ')' \\|", 'false', 'true', 'sh -c "exit 3"'),
@@ -129,7 +129,7 @@ test.each([
   expect(notes).toEqual(Array.from({ length: count }, () => expect.stringContaining('cannot check the pipelines')));
 });
 
-test('the outline of any text is found or declined', () => {
+test('the outline of any text is found or declined', async () => {
   const token = fc.constantFrom(
     ...'a |(){};&\n\'"`$\\<>#='.split(''),
     ...'if then fi case in esac for do done << (( [[ ${ $('.split(' ').map((word) => `${word} `),
@@ -138,7 +138,7 @@ test('the outline of any text is found or declined', () => {
     const bars = outlineOf(text)?.pipelines.flatMap((pipeline) => pipeline.bars) ?? [];
     expect(bars.filter((position) => text[position] !== '|')).toEqual([]);
   });
-  fc.assert(property, { seed: 1, numRuns: 2000 });
+  await fc.assert(property, { seed: 1, numRuns: 2000 });
 });
 
 test("each of konverge's own shell files is understood, and is still valid with its checks", async () => {
@@ -146,7 +146,7 @@ test("each of konverge's own shell files is understood, and is still valid with 
   expect(files.length).toBeGreaterThan(20);
   for (const file of files) {
     const text = readFileSync(file, 'utf8');
-    expect(outlineOf(text), file).toBeDefined();
-    expect((await runOn('dash', sh`dash -n`, {}, checked(text))).stderr.toString(), file).toBe('');
+    const { code } = await runOn('dash', sh`/bin/dash -n`, {}, checked(text));
+    expect([file, outlineOf(text) !== undefined, code]).toEqual([file, true, 0]);
   }
 });

@@ -136,10 +136,10 @@ describe('onChange', () => {
     expect(await web.run(aliases(count))).toEqual([]);
   });
 
-  test('stops at a failure after set -e', async () => {
+  test('stops at a failure, except after set +e', async () => {
     const web = await sandboxHost();
-    await expect(web.run(aliases(sh`set -e; false; true`))).rejects.toMatchObject({ code: 'CommandFailed' });
-    expect(await web.run(aliases(sh`false; true`))).toEqual(['onChange newaliases']);
+    await expect(web.run(aliases(sh`false; true`))).rejects.toMatchObject({ code: 'CommandFailed' });
+    expect(await web.run(aliases(sh`set +e; false; true`))).toEqual(['onChange newaliases']);
   });
 
   test('calls a function on the controller once for each change, and never under --check', async () => {

@@ -105,6 +105,21 @@ describe.each(handlers)('a second %s of one command', (_name, createHandler) => 
   });
 });
 
+test('an onChange of a file that another role has written survives a failed run, and ignores older changes', async () => {
+  const host = await sandboxHost();
+  const conf = (content: string) => file('/etc/web.conf', { content });
+  const writer = (content: string) => tasks('a', ({ ensure }) => ensure(conf(content), interruption));
+  const handler = (content: string) =>
+    tasks('b', ({ ensure }) => ensure(onChange('x', { of: [conf(content)], run: sh`:` })));
+  await expect(host.play([writer('1')])).rejects.toThrow('interruption');
+  expect(await host.play([handler('1')])).toEqual([]);
+
+  await expect(host.play([writer('2'), handler('2')])).rejects.toThrow('interruption');
+  await host.box.put('/etc/ready', '');
+  expect(await host.play([writer('2'), handler('2')])).toEqual(['onChange x']);
+  expect(await host.play([writer('2'), handler('2')])).toEqual([]);
+});
+
 test('the names of the stored state do not depend on a script', async () => {
   async function listState(unless: Script) {
     const host = await sandboxHost();

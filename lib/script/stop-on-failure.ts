@@ -70,11 +70,14 @@ export const asWritten = (text: string): string =>
   addedCode.reduce((rest, [pattern, original]) => rest.replaceAll(pattern, original), text);
 
 const addedCode: readonly (readonly [pattern: RegExp, original: string])[] = [
-  [/konverge_end\(\) .*? EXIT; |konverge_release\(\) .*?\}; |konverge_member\(\) .*? exit "\$3" \); /g, ''],
+  [/konverge_end\(\) .*? EXIT; |konverge_release\(\) .*?\}; |konverge_pipe\(\) .*? exit "\$3" \); /g, ''],
   [/set -o errexit; |konverge_release; /g, ''],
   [/\{ konverge_end && :; (exit.*?); \}|konverge_end && :; /g, '$1'],
-  [/ \) \d>&- \d>&-; exit; \} (\|) \{ konverge_member \d+ && :; \( |\{ \{ \{ konverge_member 1 && :; \( /g, '$1'],
-  [/ \) >&\d \d>&- \d>&-; exit; \}; \} \d>&1 \| konverge_result \d+; \} \d>&1/g, ''],
+  [
+    / \) \d>&- \d>&-; \} (\|) \{ konverge_member \d+ && :; \( |\{ \{ konverge_pipe && :; \{ konverge_member 1 && :; \( /g,
+    '$1',
+  ],
+  [/ \) >&\d \d>&- \d>&-; \}; \} \| konverge_result \d+; \} \d>&1/g, ''],
   [/\{ konverge_pipefail=.; command (set .o pipefail) 2>\/dev\/null \|\| :((?:; set [^;]*)?); \}/g, '$1$2'],
 ];
 
@@ -114,10 +117,17 @@ function releaseSubstitutions(text: string, { substitutions, commands, hasFuncti
   );
   if (affected.length === 0) return nothing;
   return {
-    setup: ['konverge_release() { set -- $?; set +e; return "$1"; }'],
+    setup: [defineTransparent('konverge_release', 'set +e')],
     edits: affected.map(({ start }) => insert(start, 'konverge_release; ')),
   };
 }
+
+/**
+ * Defines a function that keeps `$?`, which the user's next command may read. Its arguments start at `$2`. Without `eval`,
+ * ShellCheck would report a call after a test.
+ */
+const defineTransparent = (name: string, body: string): string =>
+  `${name}() { eval 'set -- $? "$@"'; ${body}; return "$1"; }`;
 
 /** Of two insertions at one position, the earlier in the list comes first. */
 function applyEdits(text: string, edits: readonly Edit[]): string {
@@ -149,28 +159,33 @@ function checkPipelines(text: string, { pipelines }: Outline): Addition | undefi
 /** The members write their codes to a pipe that `konverge_result` reads. Neither descriptor reaches their commands. */
 function wrapMembers({ start, bars, end }: Pipeline, codes: number, stdout: number): readonly Edit[] {
   const open = (position: number): string => `{ konverge_member ${position} && :; ( `;
-  // Without a command after it, BusyBox does not fork for the subshell, and so closes the descriptor of the trap.
-  const close = `${codes}>&- ${stdout}>&-; exit; }`;
+  const close = `${codes}>&- ${stdout}>&-; }`;
   return [
-    insert(start, `{ { ${open(1)}`),
+    insert(start, `{ { konverge_pipe && :; ${open(1)}`),
     ...bars.map((bar, i) => ({ start: bar, end: bar + 1, text: ` ) ${close} | ${open(i + 2)}` })),
-    insert(end, ` ) >&${stdout} ${close}; } ${codes}>&1 | konverge_result ${bars.length + 1}; } ${stdout}>&1`),
+    insert(end, ` ) >&${stdout} ${close}; } | konverge_result ${bars.length + 1}; } ${stdout}>&1`),
   ];
 }
 
-/** It keeps `$?`, which the member may read. */
+/** BusyBox undoes the redirections of a group before it runs a trap, so the descriptor is opened with `exec`. */
 const defineMember = (codes: number): string =>
-  `konverge_member() { set -- "$1" $?; trap "echo $1 \\$? >&${codes}; exit 0" EXIT; return "$2"; }`;
+  [
+    defineTransparent('konverge_pipe', `exec ${codes}>&1`),
+    defineTransparent(
+      'konverge_member',
+      `konverge_position=$2; trap 'echo "$konverge_position $?" >&${codes}; exit 0' EXIT`,
+    ),
+  ].join('; ');
 
 /** Returns the code of the last member that has failed. It takes the number of members, and 141 is that of SIGPIPE. */
 const defineResult = [
   'konverge_result() ( set -- "$1" 0 0',
-  'seen=0',
-  'while IFS=" " read -r member code; do seen=$((seen + 1))',
-  '[ "$member" = "$1" ] || { [ "$code" != 141 ] && [ "${konverge_pipefail-}" != + ]; } || continue',
-  '[ "$code" = 0 ] || [ "$member" -lt "$2" ] || set -- "$1" "$member" "$code"',
+  'konverge_seen=0',
+  'while IFS=" " read -r konverge_from konverge_exit; do konverge_seen=$((konverge_seen + 1))',
+  '[ "$konverge_from" = "$1" ] || { [ "$konverge_exit" != 141 ] && [ "${konverge_pipefail-}" != + ]; } || continue',
+  '[ "$konverge_exit" = 0 ] || [ "$konverge_from" -lt "$2" ] || set -- "$1" "$konverge_from" "$konverge_exit"',
   'done',
-  '[ "$seen" = "$1" ] || exit 1',
+  '[ "$konverge_seen" = "$1" ] || exit 1',
   'exit "$3" )',
 ].join('; ');
 
@@ -209,7 +224,7 @@ function refuseEarlyOkCode(
   const exits = commands.filter((command) => /^exit(?:\s|$)/.test(textOf(text, command)) && !isMember(command));
   return {
     setup: [
-      'konverge_end() { set -- $?; konverge_ended=1; return "$1"; }',
+      defineTransparent('konverge_end', 'konverge_ended=1'),
       `trap 'konverge_code=$?; case \${konverge_ended-}:$konverge_code in ${accepted.map((code) => `:${code}`).join(' | ')}) echo "${message}" >&2; exit ${failure} ;; esac' EXIT`,
     ],
     edits: [

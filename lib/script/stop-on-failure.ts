@@ -225,7 +225,8 @@ function refuseEarlyOkCode(
   return {
     setup: [
       defineTransparent('konverge_end', 'konverge_ended=1'),
-      `trap 'konverge_code=$?; case \${konverge_ended-}:$konverge_code in ${accepted.map((code) => `:${code}`).join(' | ')}) echo "${message}" >&2; exit ${failure} ;; esac' EXIT`,
+      'konverge_ended= konverge_code=',
+      `trap 'konverge_code=$?; case $konverge_ended:$konverge_code in ${accepted.map((code) => `:${code}`).join(' | ')}) echo "${message}" >&2; exit ${failure} ;; esac' EXIT`,
     ],
     edits: [
       insert(last, 'konverge_end && :; '),

@@ -140,7 +140,7 @@ function createRunner(
   const attempt = withAttempts(title, runOptions);
 
   return async (host, state, options) => {
-    reportUnknownProgram(title, state, run);
+    reportUnknownProgram(title, state, runOptions);
     const script = extend(exec.command(stopOnFailure(title, run, runOptions)));
     return attempt(host, script, { ...options, ...exec.input }).catch((error: unknown) => {
       throw isCommandFailure(error) ? error.with({ said: withCheckOutput(error.details.said ?? '', state) }) : error;

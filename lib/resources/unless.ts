@@ -7,6 +7,7 @@ import { createShortSecretMask, redact } from '../core/secret.ts';
 import { formerUnlessProbe } from '../migrations/handler-keys.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
+import type { ExecOptions } from './exec-options.ts';
 
 /** Whether a read-only check exited 0. */
 export interface ConditionState {
@@ -106,11 +107,17 @@ const notFoundPattern = /: ([^\s:]+): (?:(?:command )?not found|No such file or 
 
 /**
  * Reports a check that failed only because its program is missing, before `run` does work that may not be needed. If
- * `run` names the program, it probably installs it. @throws BadInput
+ * `run` names the program, also by a variable, it probably installs it. @throws BadInput
  */
-export function reportUnknownProgram(title: string, state: ConditionState | undefined, run: Script): void {
+export function reportUnknownProgram(
+  title: string,
+  state: ConditionState | undefined,
+  { run, env = {} }: Pick<ExecOptions, 'env'> & { readonly run: Script },
+): void {
   const program = state?.cannotRun === 127 ? notFoundPattern.exec(state.checkOutput ?? '')?.[1] : undefined;
-  if (program === undefined || run.text.split(/[^\w+]+/).includes(firstWordOf(program))) return;
+  if (program === undefined) return;
+  const words = run.text.split(/[^\w+]+/);
+  if (words.some((word) => word === firstWordOf(program) || env[word] === program)) return;
   reportFault(
     fault('unless-program', {
       message: `${title}: \`unless\` fails because the program ${program} was not found, which may be a misspelling`,

@@ -29,7 +29,8 @@ describe.each(shells)('command, under %s', (shell) => {
     [sh`no-such-program 2>/dev/null`, /^unless: exit 127: a program of the check was not found$/],
     [sh`/etc/passwd`, /Permission denied\nunless: exit 126/],
   ])('says why a misspelled `unless` still fails after the command (%#)', async (unless, said) => {
-    await expect(converge(shell, command('init', { run: sh`:`, unless }))).rejects.toMatchObject({
+    const run = sh`: install no-such-program`;
+    await expect(converge(shell, command('init', { run, unless }))).rejects.toMatchObject({
       code: 'DidNotConverge',
       details: { said: expect.stringMatching(said) },
     });

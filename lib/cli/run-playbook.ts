@@ -104,7 +104,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     refused = await findRefusedHosts(run, prepared, credentials);
     stop = await runUnlessRefused({ ...run, declarations: records?.tracker }, prepared, refused);
     failForPostponedFaults(run, names);
-    undeclared = (await records?.finish(pool, counts, stop !== undefined)) ?? [];
+    undeclared = (await records?.finish(run, pool, counts, stop !== undefined)) ?? [];
   } finally {
     interrupts.dispose();
     await pool.close();

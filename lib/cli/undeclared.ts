@@ -6,6 +6,7 @@ import pLimit from 'p-limit';
 import { abortable } from '../core/async.ts';
 import { currentRun, ownsProcess } from '../core/run.ts';
 import type { Emit } from '../engine/emit.ts';
+import { type CheckedRun, failForFaults } from '../engine/final-checks.ts';
 import type { HostPoolOptions, SharedHostPool } from '../engine/host-pool.ts';
 import type { RecapCounter } from '../engine/recap.ts';
 import type { RecordOptions } from '../engine/undeclared/host-record.ts';
@@ -30,8 +31,16 @@ export interface PlaybookRecords {
   /** Reads the records in the round trip of the facts. */
   readonly firstProbe: HostPoolOptions['firstProbe'];
   readonly tracker: DeclarationTracker;
-  /** Saves the records of the selected hosts that are connected, and returns what is no longer declared there. */
-  finish(pool: SharedHostPool, counts: RecapCounter, hasStopped: boolean): Promise<readonly Undeclared[]>;
+  /**
+   * Saves the records of the selected hosts that are connected, and returns what is no longer declared there. It fails
+   * a host on which that grants access.
+   */
+  finish(
+    run: CheckedRun,
+    pool: SharedHostPool,
+    counts: RecapCounter,
+    hasStopped: boolean,
+  ): Promise<readonly Undeclared[]>;
 }
 
 /** Returns undefined in a run that has no project. */
@@ -56,7 +65,7 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
   return {
     firstProbe: { script: probe.script, onOutput: (host, output) => void outputs.set(host, output) },
     tracker,
-    async finish(pool, counts, hasStopped) {
+    async finish(checked, pool, counts, hasStopped) {
       const names = run.inventory
         .map(({ name }) => name)
         .filter((name) => outputs.has(name) && (limit?.has(name) ?? true));
@@ -65,7 +74,11 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
       const work = pLimit(run.flags.forks).map(rows, async ({ host, failed, rescued, skipped, unreachable }) => {
         const connected = unreachable || stop.signal.aborted ? undefined : await pool.find(host);
         const isComplete = !hasStopped && runsWholePlaybook(run) && failed + rescued + skipped === 0;
-        return connected === undefined ? [] : tracker.finish(connected, isComplete);
+        if (connected === undefined) return [];
+
+        const { undeclared, faults } = await tracker.finish(connected, isComplete);
+        failForFaults(checked, host, faults);
+        return undeclared;
       });
       const found = await abortable(work, stop.signal).catch((error: unknown) =>
         stop.signal.aborted ? [] : Promise.reject(error),

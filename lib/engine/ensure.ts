@@ -4,6 +4,7 @@ import type { ResourceStatus } from '../report/events.ts';
 import { type AnyResource, type Change, effectOf, type Outcome } from '../resources/contract.ts';
 import { setFinalCheck } from '../resources/final-checks.ts';
 import { notesOf } from '../resources/note-ids.ts';
+import { traitsOf } from '../resources/traits.ts';
 import { applyAndReprobe } from './ensure-steps/apply.ts';
 import { listWrittenAfter } from './ensure-steps/batch-writes.ts';
 import { type EnsureCall, type EnsureContext, type Item, unchanged } from './ensure-steps/call.ts';
@@ -14,6 +15,7 @@ import { throwIfAnyRefused, throwIfRefused } from './ensure-steps/refuse.ts';
 import { assertConverged, checkForConflicts, throwIfConflicting, throwIfProbeFailed } from './ensure-steps/verify.ts';
 import { forResource } from './fault-scope.ts';
 import { recordDeclaration } from './host-declarations.ts';
+import { getPostponedChanges } from './postponed/changes.ts';
 import { resourceTitle } from './results.ts';
 import { startRollbacks } from './rollback/group.ts';
 
@@ -124,7 +126,7 @@ function reportNotes(context: EnsureContext, { resource, state }: Item): void {
 }
 
 /** A later step may repair a fault, so the host is asked again at the end of the run. */
-function suspectFaults({ session }: EnsureContext, { resource, state }: Item): void {
+function suspectFaults({ session, watches }: EnsureContext, { resource, state }: Item): void {
   const { probe, acceptedNotes = [] } = resource;
   if (probe.faults === undefined) return;
 
@@ -134,6 +136,9 @@ function suspectFaults({ session }: EnsureContext, { resource, state }: Item): v
   const subject = `${scope.role}: ${resourceTitle(resource)}`;
   if (suspected.length === 0) setFinalCheck(session.host, subject, undefined);
   else forResource(resource, () => setFinalCheck(session.host, subject, { script: probe.script, judge, suspected }));
+
+  if (suspected.length > 0 && traitsOf(resource).finishesLater === true)
+    getPostponedChanges().push({ target: session.host, scope, resource, watches });
 }
 
 /** Handlers react to what has changed, and the conflict tracker compares later resources with this one. */

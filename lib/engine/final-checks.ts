@@ -19,7 +19,7 @@ import { sh } from '../script/sh.ts';
 import { historyOf, type RunState } from './context.ts';
 import { declarationsOf } from './host-declarations.ts';
 
-interface CheckedRun extends RunState {
+export interface CheckedRun extends RunState {
   readonly abandoned: AbortSignal;
   fail(host: string, play: undefined, error: KonvergeError): void;
 }
@@ -74,10 +74,20 @@ async function checkHost(
 
   // `--check` has changed nothing, so the host would give the same answers.
   const results = run.check ? [] : await ask(run, host, checks);
+  const found = checks.flatMap((check, i) =>
+    judge(check, results[i]).map((fault) => ({ fault, scope: { host, ...check.scope } })),
+  );
+  return selectFailing(run, host, found);
+}
+
+/** Fails the host for faults that were found after its final checks, by the same rules. */
+export function failForFaults(run: CheckedRun, host: string, found: readonly FoundFault[]): void {
+  failHosts(run, selectFailing(run, host, found));
+}
+
+function selectFailing(run: CheckedRun, host: string, all: readonly FoundFault[]): readonly FoundFault[] {
   const declared = declarationsOf(host);
-  const found = checks
-    .flatMap((check, i) => judge(check, results[i]).map((fault) => ({ fault, scope: { host, ...check.scope } })))
-    .filter((each) => !isLifted(each) && each.fault.isIntended?.(declared) !== true);
+  const found = all.filter((each) => !isLifted(each) && each.fault.isIntended?.(declared) !== true);
 
   const mayBeRepaired = run.check && historyOf(run.history, host, host).changes.length > 0;
   // An interrupted run has not reached the steps that may repair them.
@@ -85,7 +95,7 @@ async function checkHost(
 
   for (const { fault, scope } of found) {
     const text = `may fail, unless a change repairs this: ${describeFault(fault)}`;
-    run.emit({ type: 'note', host: scope.host, role: scope.role ?? '', id: fault.id, text });
+    run.emit({ type: 'note', host: scope.host ?? host, role: scope.role ?? '', id: fault.id, text });
   }
   return [];
 }

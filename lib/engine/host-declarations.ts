@@ -18,7 +18,11 @@ export function recordDeclaration(host: string, resource: AnyResource): void {
   for (const [setting, value] of Object.entries(resource.manages ?? {})) settings.set(setting, value);
 }
 
+/** The result also shows later declarations. */
 export function declarationsOf(host: string): HostDeclarations {
-  const { titles, settings } = getDeclarations().get(host) ?? {};
-  return { has: (title) => titles?.has(title) === true, valueOf: (setting) => settings?.get(setting) };
+  const all = getDeclarations();
+  return {
+    has: (title) => all.get(host)?.titles.has(title) === true,
+    valueOf: (setting) => all.get(host)?.settings.get(setting),
+  };
 }

@@ -17,6 +17,7 @@ import type { Emit } from './emit.ts';
 import { runFinalChecks } from './final-checks.ts';
 import { holdNotes } from './held-notes.ts';
 import type { ConnectedHost } from './host-pool.ts';
+import { finishPostponedChanges } from './postponed/finish.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
 import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
 import type { HostStep, PreparedPlay } from './prepare.ts';
@@ -68,6 +69,7 @@ export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]
   try {
     const packages = trackPackages(run, plays);
     const stop = await runInOrder({ ...run, emit: notes.emit, packages, turns, plays }, plays);
+    await finishPostponedChanges({ ...run, plays });
     await noteLeftoverState(run, turns.order.listUnconfirmed(), run.abandoned);
     return stop;
   } finally {

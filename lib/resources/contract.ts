@@ -1,6 +1,6 @@
 import type { ByteStream } from '../core/byte-stream.ts';
 import { badInput, type Diagnostic, type KonvergeError } from '../core/errors.ts';
-import type { Fault } from '../core/faults.ts';
+import type { Fault, HostDeclarations } from '../core/faults.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Script } from '../script/sh.ts';
 import type { Needs } from './needs.ts';
@@ -138,6 +138,8 @@ export interface RunProgress extends PriorChanges {
   readonly hasChangedHost?: (() => boolean) | undefined;
   /** With `--plan`, the `path` of each change that is planned for the host. */
   readonly listPlanned?: (() => readonly string[]) | undefined;
+  /** What the run has declared for the host so far. */
+  readonly declared?: HostDeclarations;
 }
 
 /** Lets a service detect that it is running with an outdated version of a resource. */
@@ -194,6 +196,8 @@ export interface ResourceTraits {
   readonly isHandler?: boolean;
   /** A role may need its state only while it makes other changes, as with a stopped service. */
   readonly alternates?: boolean;
+  /** A later step may allow a change that it has postponed, so it is ensured again at the end while it has a fault. */
+  readonly finishesLater?: boolean;
   /** What it keeps present. Default with `paths: 'write'`: those files. */
   readonly subjects?: readonly Subject[];
   /** What it keeps absent. Default with `paths: 'remove'`: those files. */

@@ -1,6 +1,6 @@
 import type { KonvergeError } from '../core/errors.ts';
 import type { Emit } from '../engine/emit.ts';
-import { failForPostponedFaults } from '../engine/final-checks.ts';
+import { failForFaults, failForPostponedFaults } from '../engine/final-checks.ts';
 import type { ConnectedHost, HostPool } from '../engine/host-pool.ts';
 import { createProbeCache } from '../engine/prefetch/probe-cache.ts';
 import { preparePlays } from '../engine/prepare.ts';
@@ -115,9 +115,10 @@ export function testHosts(hosts: readonly HostView[], startRun: (step: Step, che
       try {
         await runPlays(run, plays);
         failForPostponedFaults(run, [on]);
-        const undeclared = await run.declarations?.finish(await pool.open(on), errors.length === 0);
+        const leftovers = await run.declarations?.finish(await pool.open(on), errors.length === 0);
+        failForFaults(run, on, leftovers?.faults ?? []);
         for (const error of errors) throw error;
-        return { ...thisRun.result, ...(undeclared && { undeclared }) };
+        return { ...thisRun.result, ...(leftovers && { undeclared: leftovers.undeclared }) };
       } finally {
         for (const text of takeProjectNotes()) run.emit({ type: 'note', host: '', role: 'project', text });
         await close?.();

@@ -23,7 +23,7 @@ import { sessionOn } from '../support/resource-harness.ts';
 import { recordedKinds } from './recorded-kinds.ts';
 
 const host = 'en30';
-const konverge = { id: 'shop' };
+const konverge = { id: 'shop', accept: ['undeclared-key'] };
 const project = repository(
   new Map([
     ['package.json', JSON.stringify({ type: 'module', konverge })],

@@ -133,9 +133,10 @@ test('ten edits are named, and the printed code removes what they have left', ()
   expect(site(0, '--check', '--exit-code')).toContain('Nothing to do');
 
   writeProject(true);
-  const code = listCode(site(0));
+  // The keys and the rule for 5432 fail the host.
+  const code = listCode(site(2));
   expect(code).toHaveLength(16);
-  expect(listCode(site(5, '--check', '--exit-code'))).toEqual(code);
+  expect(listCode(site(2, '--check', '--exit-code'))).toEqual(code);
   expect(get(8081)).toBe('one');
   expect(observe()).toEqual({
     logins: [true, true, true],

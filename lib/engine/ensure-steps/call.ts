@@ -87,7 +87,7 @@ export interface ChangeHistory {
 
 export interface EnsureCall {
   readonly context: EnsureContext;
-  readonly prior: PriorChanges;
+  readonly prior: RunProgress;
   /** One item for each resource of the call, in order. */
   readonly items: readonly Item[];
   /** How many tasks of the apply queue the states reflect. If more have ended, another host's role has made a change. */
@@ -164,7 +164,8 @@ export const runAccess = (context: EnsureContext, item: Item): Required<Omit<Rea
 export const unchanged = { status: 'ok', out: undefined } as const;
 
 /** Returns the prior changes as they are once the item has been applied. */
-export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): PriorChanges => ({
+export const priorAfter = ({ prior }: EnsureCall, { resource }: Item): RunProgress => ({
+  ...(prior.declared && { declared: prior.declared }),
   unprivilegedUid: prior.unprivilegedUid,
   role: prior.role,
   changed: (other) => other === resource || prior.changed(other),

@@ -2,6 +2,7 @@ import { displayTitle } from '../../report/titles.ts';
 import { type AnyResource, type CommandResult, effectOf, type RunProgress } from '../../resources/contract.ts';
 import { leftoverNote } from '../../resources/incomplete-output.ts';
 import type { Script } from '../../script/sh.ts';
+import { declarationsOf } from '../host-declarations.ts';
 import { parseStates, resourceTitle } from '../results.ts';
 import { duringProbes } from '../waiting.ts';
 import {
@@ -23,6 +24,7 @@ export async function probeAll(context: EnsureContext, resources: readonly AnyRe
     hasChangedHost: () => (context.conflicts?.listChanged().length ?? 0) > 0,
     listPlanned: context.listPlanned,
     role: context.role,
+    declared: declarationsOf(context.session.host),
   };
   const knownApplies = context.applyQueue?.completed() ?? 0;
   const items = resources.map((resource): Item => ({ resource, state: undefined }));

@@ -3,20 +3,19 @@ import type { Session } from '../../connection/session.ts';
 import { asKonvergeError, isHostError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isAccepted } from '../../core/warning.ts';
-import type { Undeclared } from '../../report/events.ts';
 import { batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
 import { subjectExists } from '../../resources/subjects/existence.ts';
 import { type Presence, unknown } from '../../resources/subjects/presence.ts';
-import { existenceProbe, inRemovalOrder, presenceProbe } from '../../resources/subjects/removal.ts';
+import { existenceProbe, presenceProbe } from '../../resources/subjects/removal.ts';
 import { takesOver } from '../../resources/subjects/takeovers.ts';
 import type { Emit } from '../emit.ts';
 import type { Item } from '../ensure-steps/call.ts';
 import { parseProbeResult } from '../results.ts';
-import { adviseOn } from './advice.ts';
 import { Declarations, type Declarer, type Entries, toEntries } from './declarations.ts';
+import { describeLeftovers, type Leftovers, noLeftovers, type ProbedEntry } from './leftovers.ts';
 import {
   type Entry,
   type OtherRecord,
@@ -114,12 +113,12 @@ export class HostRecord {
   }
 
   /** Returns what a complete run has not declared, and is still on the host. Forgets what is gone. */
-  async findUndeclared(): Promise<readonly Undeclared[]> {
+  async findUndeclared(): Promise<Leftovers> {
     const { entries, absentKeys } = this.declarations;
     const undeclared = this.declarations
       .conclude()
       .filter(({ type, name }) => !isAccepted(`${type} ${name}`, this.#owner.host));
-    if (undeclared.length === 0) return [];
+    if (undeclared.length === 0) return noLeftovers;
 
     const others = this.#record.readOthers();
     const candidates = this.#withoutHidden(undeclared, others);
@@ -128,13 +127,7 @@ export class HostRecord {
     for (const { entry, presence } of found) if (presence.state === 'absent') entries.delete(subjectKey(entry));
 
     const remaining = found.filter(({ entry }) => entries.has(subjectKey(entry)) && !absentKeys.has(subjectKey(entry)));
-    return inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, presence }) => ({
-      host: this.#owner.host,
-      role: entry.role,
-      kind: entry.type,
-      name: entry.name,
-      ...adviseOn(entry, presence, declared),
-    }));
+    return describeLeftovers(this.#owner.host, remaining, { declared, absentKeys });
   }
 
   async save(): Promise<void> {
@@ -214,11 +207,6 @@ export class HostRecord {
   #note(id: string, text: string): void {
     this.#options.emit({ type: 'note', host: this.#owner.host, role: 'record', id, text });
   }
-}
-
-interface ProbedEntry {
-  readonly entry: Entry;
-  readonly presence: Presence;
 }
 
 const hasSameHost = (other: Owner | undefined, { project, inventory, host }: Owner): boolean =>

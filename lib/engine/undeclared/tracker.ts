@@ -3,7 +3,7 @@
 import { getOrAdd } from '../../core/objects.ts';
 import { withPause } from '../../play/recording.ts';
 import type { RoleContext } from '../../play/role.ts';
-import type { ResourceStatus, Undeclared } from '../../report/events.ts';
+import type { ResourceStatus } from '../../report/events.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import type { Item } from '../ensure-steps/call.ts';
@@ -11,12 +11,13 @@ import type { FailureLog } from '../failures.ts';
 import type { ConnectedHost } from '../host-pool.ts';
 import type { Declarer } from './declarations.ts';
 import { HostRecord, type RecordOptions } from './host-record.ts';
+import { type Leftovers, noLeftovers } from './leftovers.ts';
 
 export interface DeclarationTracker {
   /** Follows one execution of a role for the host. */
   startRole(host: ConnectedHost, role: string, failures: FailureLog): RoleTracker;
   /** Saves the host's record. Returns what is no longer declared, if the run was complete there. */
-  finish(host: ConnectedHost, isComplete: boolean): Promise<readonly Undeclared[]>;
+  finish(host: ConnectedHost, isComplete: boolean): Promise<Leftovers>;
 }
 
 export interface RoleTracker {
@@ -35,9 +36,9 @@ export function createDeclarationTracker(options: RecordOptions): DeclarationTra
     startRole: (host, role, failures) => trackRole(recordOf, host, role, failures),
     async finish(host, isComplete) {
       const record = recordOf(host);
-      const undeclared = isComplete && record.declarations.isComplete ? await record.findUndeclared() : [];
+      const leftovers = isComplete && record.declarations.isComplete ? await record.findUndeclared() : noLeftovers;
       await record.save();
-      return undeclared;
+      return leftovers;
     },
   };
 }

@@ -1,9 +1,10 @@
 // Accounts that the shadow tools cannot change, and users who cannot work although their entry is as declared.
 
 import { type KonvergeError, refused } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { findingsAfter } from '../findings.ts';
-import { type Note } from '../note-ids.ts';
+import type { Remark } from '../note-ids.ts';
 import { getent, type UserEntry } from './entries.ts';
 import { firstRegularUid, type UserOptions } from './user-plan.ts';
 
@@ -40,17 +41,23 @@ export const deniesLogin = (shell: string): boolean => /\/(nologin|false)$/.test
 /** `findings` is the output of `printObstacles`. */
 export function describeObstacles(
   entry: UserEntry | undefined,
-  { createHome, locked }: UserOptions,
+  { createHome, locked, shell: declaredShell }: UserOptions,
   findings: readonly string[],
-): readonly Note[] {
+): readonly Remark[] {
   if (entry === undefined || deniesLogin(entry.shell)) return [];
   const { name, uid, shell, home } = entry;
-  const notes: Note[] = [];
-  if (findings.includes('no-shell'))
-    notes.push({
-      id: 'user-shell-missing',
-      text: `${name} cannot log in, because the shell ${shell} is not installed; install it with pkg()`,
-    });
+  const notes: Remark[] = [];
+  if (findings.includes('no-shell') && shell !== '/nonexistent') {
+    const [message, fix] = [
+      `${name} cannot log in, because the shell ${shell} is not installed`,
+      'install it with pkg()',
+    ];
+    notes.push(
+      shell === declaredShell
+        ? fault('user-shell-missing', { message, fix })
+        : { id: 'user-shell-missing', text: `${message}; ${fix}` },
+    );
+  }
   if (findings.includes('expired') && locked !== true)
     notes.push({
       id: 'user-expired',

@@ -1,28 +1,30 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
-import { type Script, sh } from '../../script/sh.ts';
-import type { Change, PriorChanges, Probe, Resource, Subject, Writer } from '../contract.ts';
+import type { Change, PriorChanges, Resource, RunProgress, Subject, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { directory } from '../files/directory.ts';
 import { undoCreation, undoOwnership } from '../files/directory-undo.ts';
-import { applyEdit, type TextState } from '../files/edit.ts';
+import { applyEdit } from '../files/edit.ts';
 import { type Ownership, ownershipChanges } from '../files/ownership.ts';
-import { describeType, type PathState, parsePathState } from '../files/path-probe.ts';
-import { statFormat } from '../files/path-script.ts';
-import { absolutePath, baseName, parentDir } from '../files/paths.ts';
+import { describeType, type PathState } from '../files/path-probe.ts';
+import { absolutePath, parentDir } from '../files/paths.ts';
 import { isPrivateFile, shownText } from '../files/privacy.ts';
-import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
 import { withFindings } from '../findings.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
-import { withQuery } from '../query.ts';
 import { type Undo, undoneBy } from '../rollback/undo.ts';
 import { keySubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { getent, parseUserEntry, type UserEntry } from './entries.ts';
-import { type Login, parseLogin, printLogin } from './login.ts';
+import type { UserEntry } from './entries.ts';
+import { type KeysState, keysProbe, sshDirectoryOf } from './keys-probe.ts';
 import { checkAccountName } from './names.ts';
+import {
+  keyInFileSetting,
+  listRemainingKeyFaults,
+  listRemovableKeys,
+  type Revocation,
+  removeFromOtherFiles,
+} from './other-key-files.ts';
 import {
   isBlankOrComment,
   isSameGrant,
@@ -32,10 +34,10 @@ import {
   parsePublicKey,
   parsePublicKeys,
 } from './public-keys.ts';
-import { describeIgnoredKeys, describeRemainingKeys, isForOtherProgram, printSshdFindings } from './sshd-findings.ts';
+import { isForOtherProgram, type KeyElsewhere, listIgnoredKeyFaults, printSshdFindings } from './sshd-findings.ts';
 
 export interface AuthorizedKeysOptions {
-  /** Removes all other keys. */
+  /** Removes all other keys of the file. One in another file that sshd reads fails the host. */
   readonly exclusive?: boolean;
   /** The file, if sshd's AuthorizedKeysFile is not `~/.ssh/authorized_keys`. A new one is root's, with mode 0644. */
   readonly path?: string;
@@ -63,12 +65,17 @@ export function authorizedKeys(
   const evidence = evidenceOf({ exclusive, keys: add.map((key) => key.options + key.fingerprint) });
   const grants = Object.fromEntries(add.map((key) => [key.fingerprint, `present ${key.options}`]));
   const list = exclusive ? evidence.digest : undefined;
-  return { ...resource, evidence, manages: settingsOf(`keys of ${resource.id}`, { ...grants, list }) };
+  const inFile = path === undefined ? [] : add.map(({ fingerprint }) => keyInFileSetting(fingerprint, path));
+  const manages = {
+    ...settingsOf(`keys of ${resource.id}`, { ...grants, list }),
+    ...Object.fromEntries(inFile.map((setting) => [setting, 'present'])),
+  };
+  return { ...resource, evidence, manages };
 }
 
 /**
- * Removes these public keys, whatever their options and comments. A key may be given by its fingerprint, `SHA256:…`.
- * The key that this run logged in with is refused.
+ * Removes these public keys, whatever their options and comments, also from the user's other files that sshd reads. A key
+ * may be given by its fingerprint, `SHA256:…`. The key that this run logged in with is refused.
  * @example
  * ```ts
  * await ensure(authorizedKeysAbsent('root', vars.keys));
@@ -87,13 +94,11 @@ export function authorizedKeysAbsent(
   return { ...resource, evidence: evidenceOf(grants), manages: settingsOf(`keys of ${resource.id}`, grants) };
 }
 
-interface KeyRule {
+interface KeyRule extends Pick<Revocation, 'isRevoked'> {
   readonly add: readonly PublicKey[];
   readonly remove: readonly KeyId[];
   /** Decides on a line that is not a comment. The key is undefined if the line cannot be parsed. */
   readonly keeps: (key: PublicKey | undefined) => boolean;
-  /** Whether the key must not be able to log in at all. */
-  readonly isRevoked: (fingerprint: string) => boolean;
 }
 
 const includesKey = (keys: readonly KeyId[], { fingerprint }: KeyId): boolean =>
@@ -107,6 +112,15 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
   const excludes = ({ type, name, details: { fingerprint = '' } = {} }: Subject): boolean =>
     type === 'key' && name === toSubject({ fingerprint }).name && rule.isRevoked(fingerprint);
 
+  const revocation = { user, path, isRevoked: rule.isRevoked };
+  // `exclusive` names no key, and a later resource may have a list for another file.
+  const listRemovable = (state: KeysState, prior?: RunProgress): readonly KeyElsewhere[] =>
+    rule.remove.length === 0 ? [] : listRemovableKeys(state, revocation, prior?.declared);
+  const listOwnChanges = (state: KeysState): readonly Change[] => [
+    ...keyChanges(editKeys(state, rule), isPrivateFile(state.file) || isPrivateDirectory(state.directory)),
+    ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),
+  ];
+
   return {
     ...kindWithTraits(kind, {
       subjects: rule.add.map(toSubject),
@@ -114,28 +128,33 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
       excludes,
     }),
     id: path === undefined ? user : `${user}: ${path}`,
-    probe: withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings) => [
-      ...(rule.add.length === 0 || isForOtherProgram(path, findings)
-        ? []
-        : withId('sshd-ignores-keys', describeIgnoredKeys(user, findings))),
-      ...withId('key-still-authorized', describeRemainingKeys(user, findings, rule.isRevoked)),
-    ]),
-    diff: (state) => [
-      ...keyChanges(editKeys(state, rule), isPrivateFile(state.file) || isPrivateDirectory(state.directory)),
-      ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),
+    probe: {
+      ...withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings, state) => [
+        ...(rule.add.length === 0 || isForOtherProgram(path, findings) ? [] : listIgnoredKeyFaults(user, findings)),
+        ...listRemainingKeyFaults(state, revocation),
+      ]),
+      notifies: (state, prior) => listOwnChanges(state).length > 0 || listRemovable(state, prior).length === 0,
+    },
+    diff: (state, prior) => [
+      ...listOwnChanges(state),
+      ...listRemovable(state, prior).map((key) => ({ path: `remove ${key.fingerprint} from ${key.path}` })),
     ],
     refuse: (state) => typeError(user, state) ?? lockoutError(user, state, editKeys(state, rule)),
     needsRoot: () => (path === undefined ? toActAs(user) : toWrite(path)),
     async apply(host, state, prior) {
+      await removeFromOtherFiles(host, listRemovable(state, prior));
+      if (listOwnChanges(state).length === 0) return;
+
       const { after } = editKeys(state, rule);
       if (path === undefined) await writeInHome(host, user, state, Buffer.from(after, 'latin1'), prior);
       else await applyEdit(host, path, { edit: () => after, create: 0o644 }, state.file);
     },
-    ...undoneBy((state: KeysState) => undoKeys(path, state)),
+    ...undoneBy((state: KeysState) => ({
+      ...undoKeys(path, state),
+      paths: [...new Set(listRemovable(state).map((key) => key.path))],
+    })),
   };
 }
-
-const sshDirectoryOf = ({ home }: UserEntry): string => `${home.replace(/\/+$/, '')}/.ssh`;
 
 function undoKeys(path: string | undefined, { entry, hasHome, directory: dir }: KeysState): Undo {
   const file = path ?? (entry !== undefined && hasHome ? `${sshDirectoryOf(entry)}/authorized_keys` : undefined);
@@ -243,54 +262,4 @@ async function writeInHome(
   const sshDir = directory(dir, ownedBy(entry, 0o700));
   if (sshDir.diff(state.directory, prior).length > 0) await sshDir.apply(host, state.directory, prior);
   await atomicWrite(host, `${dir}/authorized_keys`, { content, ...ownedBy(entry, 0o600) });
-}
-
-export interface KeysState {
-  readonly login: Login;
-  readonly entry: UserEntry | undefined;
-  readonly hasHome: boolean;
-  /** The directory of the file. */
-  readonly directory: PathState;
-  readonly file: TextState;
-}
-
-/**
- * Prints a line each for the login, the passwd entry and the home, then the directory and the file as `inspectPath`
- * does, then the content. The default path depends on the entry, so `inspectPath` itself cannot be used.
- */
-function keysProbe(name: string, path: string | undefined): Probe<KeysState> {
-  const script = sh`
-${defineSafePath()}
-${printLogin}
-entry=$(${getent('passwd', [name])}) || exit
-printf '%s\n' "$entry"
-home=\${entry%:*}; home=\${home##*:}
-if [ -d "$home" ]; then echo home; else echo; fi
-${path === undefined ? sh`[ "$home" ] || { echo absent; exit; }` : sh``}
-${path === undefined ? inspect(sh`"\${home%/}/.ssh"`, 'authorized_keys') : inspect(sh`${parentDir(path)}`, baseName(path))}`;
-  return withQuery({ kind: 'authorizedKeys', name, path }, { script, parse: parseKeysState });
-}
-
-const inspect = (dir: Script, name: string): Script => sh`
-enter_dir ${dir} 2>/dev/null
-case $? in 0) ;; 67) ${reportUntrusted} ;; *) echo absent; exit ;; esac
-stat -c ${statFormat} . || exit
-name=${name}
-if [ -h "./$name" ]; then echo symlink; readlink "./$name"; exit; fi
-if [ ! -e "./$name" ]; then echo absent; exit; fi
-open_file "$name" 2>/dev/null
-case $? in 0) ;; 67) ${reportUntrusted} ;; *) stat -c ${statFormat} "./$name"; exit ;; esac
-stat -L -c ${statFormat} "$file" && cat "$file"`;
-
-function parseKeysState(out: Buffer): KeysState {
-  const [login = '', entry = '', home = ''] = out.toString('latin1').split('\n', 3);
-  const parent = parsePathState(out.subarray(login.length + entry.length + home.length + 3));
-  const { state, rest } = parent.state.type === 'absent' ? parent : parsePathState(parent.rest);
-  return {
-    login: parseLogin(login),
-    entry: entry === '' ? undefined : parseUserEntry(Buffer.from(entry, 'latin1').toString()),
-    hasHome: home === 'home',
-    directory: parent.state,
-    file: state.type === 'file' ? { ...state, content: rest } : state,
-  };
 }

@@ -1,9 +1,9 @@
+import { fault } from '../../core/faults.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 import { membershipSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { externalError, printExternal } from './account-findings.ts';
@@ -30,15 +30,16 @@ export function membershipAbsent(user: string, group: string | number): Resource
   };
   const isPrimary = (state: UserState): boolean =>
     state.entry !== undefined && state.entry.gid === findGroup(state, group)?.gid;
+  const staysInGroup = fault('primary-group-stays', {
+    message: `${user} stays in ${group}, which is the primary group`,
+    fix: 'set another `group` with user()',
+  });
   return {
     ...kindWithTraits('membershipAbsent', { absentSubjects: [subject] }),
     id: subject.name,
     needsRoot: onlyRootCan('manage groups'),
     probe: withFindings(userProbe(user, [key], false), printExternal('group', [key]), (_, state) =>
-      withId(
-        'primary-group-stays',
-        isPrimary(state) ? [`${user} stays in ${group}, which is the primary group; set another with user()`] : [],
-      ),
+      isPrimary(state) ? [staysInGroup] : [],
     ),
     diff: (state) => groupsToLeave(state).map((name) => ({ path: `remove from group ${name}` })),
     refuse: (state) =>

@@ -1,3 +1,4 @@
+import { type Fault, fault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import { findingsAfter } from '../findings.ts';
@@ -18,29 +19,42 @@ export const isForOtherProgram = (path: string | undefined, findings: readonly s
   path !== undefined && findingsAfter('unread', findings).length > 0;
 
 /** Returns the reasons why the keys in the file do not let anyone log in. */
-export const describeIgnoredKeys = (user: string, findings: readonly string[]): readonly string[] =>
-  [
-    ...findingsAfter('unread', findings).map(
-      (setting) => `its AuthorizedKeysFile is ${setting}; set \`path\` to that file`,
+export function listIgnoredKeyFaults(user: string, findings: readonly string[]): readonly Fault[] {
+  const because = (reason: string, fix: string): Fault =>
+    fault('sshd-ignores-keys', {
+      message: `sshd ignores the keys of ${user}, because ${reason}`,
+      fix,
+      isIntended: (declared) => declared.valueOf(`user ${user} locked`) === 'true',
+    });
+  return [
+    ...findingsAfter('unread', findings).map((setting) =>
+      because(`its AuthorizedKeysFile is ${setting}`, 'set `path` to that file'),
     ),
-    ...findingsAfter('unsafe', findings).map(
-      (home) => `others can write to ${home}; correct its owner and mode with directory()`,
+    ...findingsAfter('unsafe', findings).map((home) =>
+      because(`others can write to ${home}`, 'correct its owner and mode with directory()'),
     ),
-    ...(findings.includes('disabled') ? ['PubkeyAuthentication is off; turn it on in sshd_config'] : []),
+    ...(findings.includes('disabled') ? [because('PubkeyAuthentication is off', 'turn it on in sshd_config')] : []),
     ...(findings.includes('locked')
-      ? ["UsePAM is off and the password is locked or not set; set passwordHash: '*' and locked: false in user()"]
+      ? [
+          because(
+            'UsePAM is off and the password is locked or not set',
+            "set passwordHash: '*' and locked: false in user()",
+          ),
+        ]
       : []),
-  ].map((reason) => `sshd ignores the keys of ${user}, because ${reason}`);
+  ];
+}
 
-/** Names the keys that must not work, and that are in another file which sshd reads. */
-export const describeRemainingKeys = (
-  user: string,
-  findings: readonly string[],
-  isRevoked: (fingerprint: string) => boolean,
-): readonly string[] =>
-  findingsAfter('key', findings).flatMap((row) => {
-    const [fingerprint = '', ...path] = row.split(' ');
-    return fingerprint.startsWith('SHA256:') && isRevoked(fingerprint)
-      ? [`${fingerprint} can still log in as ${user} through ${path.join(' ')}; manage that file too, with \`path\``]
-      : [];
+/** A key in another file that sshd reads for the user. */
+export interface KeyElsewhere {
+  readonly fingerprint: string;
+  readonly path: string;
+  /** False for a link, and for a file that sshd also reads for other users. */
+  readonly isOwnFile: boolean;
+}
+
+export const listKeysElsewhere = (findings: readonly string[]): readonly KeyElsewhere[] =>
+  [...new Set(findingsAfter('key', findings))].flatMap((row) => {
+    const [fingerprint = '', scope, ...path] = row.split(' ');
+    return fingerprint.startsWith('SHA256:') ? { fingerprint, path: path.join(' '), isOwnFile: scope === 'own' } : [];
   });

@@ -1,4 +1,5 @@
 import { badInput, refused } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { poll } from '../../script/poll.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, RunProgress, Writer } from '../contract.ts';
@@ -8,22 +9,35 @@ import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { findingsAfter, findingsOf, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
+import { type Remark, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { userSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { externalError, printExternal, printObstacles } from './account-findings.ts';
 import type { UserEntry } from './entries.ts';
+import {
+  closedHomeOf,
+  type FormerFiles,
+  findFormerFiles,
+  homeTimeout,
+  listRetirements,
+  printClosedHome,
+  printFormerFiles,
+  retireFiles,
+} from './former-user.ts';
 import { describeKeptFiles, findFilesOf, printOwnGroup } from './group-files.ts';
 import { loginFix } from './lockout.ts';
 import { checkLocalName } from './names.ts';
-import { homeTimeout, refuseUntrusted } from './user.ts';
+import { refuseUntrusted } from './user.ts';
 import { type UserState, userProbe } from './user-plan.ts';
 
 export interface UserAbsentOptions {
-  /** Also removes the home directory and the mail spool. */
+  /** Also removes the home directory and the mail spool. By default, a home in /home is closed: root, 0700. */
   readonly removeHome?: boolean;
-  /** Ends the user's sessions and processes. By default, the expired account stays until they have ended. */
+  /**
+   * Ends the user's sessions and processes. With `false`, the expired account stays until they have ended. By default,
+   * the host fails if they outlast the run.
+   */
   readonly endProcesses?: boolean;
 }
 
@@ -37,36 +51,40 @@ export interface UserAbsentOptions {
  */
 export function userAbsent(
   name: string,
-  { removeHome = false, endProcesses = false }: UserAbsentOptions = {},
+  { removeHome = false, endProcesses }: UserAbsentOptions = {},
 ): Resource<UserState> {
   checkLocalName(`userAbsent ${name}`, name);
   if (name === 'root') throw badInput('userAbsent root: this user cannot be removed', { fix: 'check the name' });
   // A failure would stop the host before the access of the next user has ended.
-  const isBusy = (state: UserState): boolean => !endProcesses && processesOf(state).length > 0;
+  const isBusy = (state: UserState): boolean => endProcesses !== true && processesOf(state).length > 0;
   const isDeferred = (state: UserState, prior: RunProgress): boolean => isBusy(state) || isUnplanned(state, prior);
+  const formerFilesOf = (state: UserState): FormerFiles =>
+    findFormerFiles(findingsOf(state), removeHome && state.entry !== undefined);
   const self: Resource<UserState> = {
-    ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)] }),
+    ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)], finishesLater: true }),
     id: name,
     needsRoot: onlyRootCan('manage users'),
     probe: {
-      ...withFindings(userProbe(name, [], false), printFindings(name, removeHome), (found, state) => [
-        ...withId('user-not-removed', hasLostAccess(name, state) ? [describeDeferral(name, isBusy(state))] : []),
-        ...withId('home-kept', found.includes('orphaned-home') ? [describeOrphanedHome(name)] : []),
+      ...withFindings(userProbe(name, [], false), printFindings(name), (found, state) => [
+        ...(hasLostAccess(name, state) ? [describeDeferral(name, isBusy(state), endProcesses === false)] : []),
+        ...withId('home-kept', removeHome && state.entry === undefined ? describeOrphanedHome(name, found) : []),
       ]),
-      notifies: (state, prior) => !isDeferred(state, prior),
+      notifies: (state, prior) => state.entry !== undefined && !isDeferred(state, prior),
     },
     diff(state, prior: RunProgress) {
       const { entry, hasHome } = state;
-      if (entry === undefined) return [];
+      const retirements = listRetirements(formerFilesOf(state));
+      if (entry === undefined) return retirements;
       const isExpired = hasLostAccess(name, state);
       // The last process may end right after the account has expired. The next run then removes it.
       if (isExpired && prior.changed(self)) return [];
 
       const removals = [
-        ...(endProcesses && processesOf(state).length > 0 ? [{ path: 'end its processes' }] : []),
+        ...(endProcesses === true && processesOf(state).length > 0 ? [{ path: 'end its processes' }] : []),
         { path: removalPath(entry) },
         ...(takesGroup(state) ? [{ path: `remove group (gid ${entry.gid})`, isDetail: true }] : []),
         ...(removeHome && hasHome ? [{ path: `remove ${entry.home} and its contents` }] : []),
+        ...retirements.map((change) => ({ ...change, isDetail: true })),
       ];
       if (!isDeferred(state, prior)) return removals;
 
@@ -83,13 +101,15 @@ export function userAbsent(
         : externalError('passwd', [name], findingsOf(state)),
     async apply(host, state, prior) {
       const { entry, hasHome } = state;
-      if (entry === undefined) return;
+      if (entry === undefined) return retireFiles(host, name, formerFilesOf(state));
       // Unlike a locked password, an expired account also ends logins by key, sudo and cron jobs.
       await host.run(sh`usermod -e 1 -G '' -- ${name}`, { what: `expire ${name}` });
       if (isDeferred(state, prior)) return;
-      if (endProcesses) await host.run(killProcesses(name), { what: `end the processes of ${name}` });
+      if (endProcesses === true) await host.run(killProcesses(name), { what: `end the processes of ${name}` });
+      // Once the account is gone, a killed run could no longer find its home.
+      await retireFiles(host, name, formerFilesOf(state));
       await removeAccount(host, entry, { removeHome, hasHome });
-      noteLeftovers(host, entry, findingsOf(state), removeHome);
+      if (!removeHome && findingsOf(state).includes('kept-home')) noteKeptHome(host, entry);
       if (takesGroup(state)) await noteGroupFiles(host, entry);
     },
     evidence: evidenceOf({ absent: name }),
@@ -98,12 +118,12 @@ export function userAbsent(
   return self;
 }
 
-const printFindings = (name: string, removeHome: boolean): Script =>
+const printFindings = (name: string): Script =>
   lines(
     printExternal('passwd', [name]),
-    removeHome ? findOrphanedHome(name) : sh``,
+    printFormerFiles(name),
+    printClosedHome(name),
     printObstacles(name),
-    printLeftovers(name),
     printOwnGroup(name),
     defineListProcesses(name),
     sh`list_processes | sed 's/^/process /'`,
@@ -129,42 +149,30 @@ export const takesGroup = (state: UserState): boolean => findingsAfter('own-grou
 const hasLostAccess = (name: string, state: UserState): boolean =>
   findingsOf(state).includes('expired') && !state.groups.some(({ members }) => members.includes(name));
 
-const describeDeferral = (name: string, isBusy: boolean): string =>
-  isBusy
-    ? `${name} can no longer log in, but open sessions and processes keep running, and the account stays until a run after their end; to end them, set endProcesses: true`
-    : `${name} can no longer log in, but the account stays until the next run`;
-
-/** Without the account, only the default place of its home is known. */
-const findOrphanedHome = (name: string): Script =>
-  sh`if ! id -u -- ${name} >/dev/null && [ "$(timeout 5 stat -c %U ${`/home/${name}`})" = UNKNOWN ]; then echo orphaned-home; fi`;
-
-const describeOrphanedHome = (name: string): string =>
-  `/home/${name} stays, because removeHome needs the account, which is already gone; remove it with absent()`;
-
-/** Prints `own-home` and `crontab PATH`, which userdel leaves by default. It needs `$home` of `printObstacles`. */
-const printLeftovers = (name: string): Script => sh`
-[ "$(stat -L -c %u -- "$home")" != "$(id -u -- ${name})" ] || echo own-home
-for table in /var/spool/cron/crontabs/${name} /var/spool/cron/${name}; do
-  [ ! -f "$table" ] || echo "crontab $table"
-done`;
-
-function noteLeftovers(host: Writer, entry: UserEntry, findings: readonly string[], removeHome: boolean): void {
-  const { name, home, uid } = entry;
-  if (!removeHome && findings.includes('own-home')) {
-    host.note?.(
-      `the home of ${name}, ${home}, stays, and the next user with uid ${uid} will own it; give it to root with attributes(), or remove it with absent()`,
-      'home-kept',
-    );
-  }
-  for (const path of findingsAfter('crontab', findings)) {
-    host.note?.(
-      `the crontab of ${name}, ${path}, stays, and its jobs may run for the next user of that name; remove it with absent()`,
-      'crontab-kept',
-    );
-  }
+function describeDeferral(name: string, isBusy: boolean, mayStay: boolean): Remark {
+  const [message, fix] = isBusy
+    ? [
+        `${name} can no longer log in, but open sessions and processes keep running, and the account stays until a run after their end`,
+        `to end them, set endProcesses: true${mayStay ? '' : '; to wait for them, set endProcesses: false'}`,
+      ]
+    : [`${name} can no longer log in, but the account stays until the next run`, 'run again'];
+  return mayStay ? { id: 'user-not-removed', text: `${message}; ${fix}` } : fault('user-not-removed', { message, fix });
 }
 
-/** The home has a note of its own. */
+function describeOrphanedHome(name: string, findings: readonly string[]): readonly string[] {
+  const home = closedHomeOf(findings) ?? (findings.includes('kept-home') ? `/home/${name}` : undefined);
+  if (home === undefined) return [];
+  return [`${home} stays, because removeHome needs the account, which is already gone; remove it with absent()`];
+}
+
+function noteKeptHome(host: Writer, { name, home, uid }: UserEntry): void {
+  host.note?.(
+    `the home of ${name}, ${home}, stays, and the next user with uid ${uid} will own it; give it to root with attributes(), or remove it with absent()`,
+    'home-kept',
+  );
+}
+
+/** The home is closed, or has a note of its own. */
 async function noteGroupFiles(host: Writer, { name, gid, home }: UserEntry): Promise<void> {
   const found = await host.run(findFilesOf(sh`${gid}`, sh`-path ${home}`), { what: `find the files of ${name}` });
   const paths = nonEmptyLines(found.stdout.toString());

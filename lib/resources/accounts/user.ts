@@ -1,6 +1,6 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Probe, Resource, Subject, Writer } from '../contract.ts';
+import type { Change, Probe, Resource, Subject, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { absolutePath, baseName, parentDir } from '../files/paths.ts';
@@ -14,6 +14,7 @@ import { kindWithTraits } from '../traits.ts';
 import { deniesLogin, describeObstacles, externalError, printExternal, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
+import { closedHomeOf, homeTimeout, openHome, printClosedHome } from './former-user.ts';
 import { loginFix, passwordLockoutError, printPasswordUses, sudoLockoutError } from './lockout.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, locksPassword, passwordChanges } from './password.ts';
@@ -64,12 +65,14 @@ export function user(name: string, given: UserOptions = {}): UserResource {
         printExternal('passwd', [name]),
         printExternal('group', groups),
         locked === true ? printPasswordUses(name) : sh``,
+        printClosedHome(name),
         printObstacles(name),
       ),
       (findings, { entry }) => describeObstacles(entry, options, findings),
     ),
     diff: (state) => [
       ...planUser(name, state, options).changes,
+      ...listOpening(state, options),
       ...passwordChanges(state.password, options),
       ...ageingChanges(state.ageing, options.ageing),
     ],
@@ -83,6 +86,8 @@ export function user(name: string, given: UserOptions = {}): UserResource {
     },
     async apply(host, state) {
       await applyUser(host, name, state.entry, planUser(name, state, options), options);
+      const closedHome = findHomeToOpen(state, options);
+      if (closedHome !== undefined) await openHome(host, name, closedHome);
       await applyPassword(host, name, state.password, options);
       await applyAgeing(host, name, options.ageing);
       noteOldHome(host, state, options);
@@ -94,6 +99,18 @@ export function user(name: string, given: UserOptions = {}): UserResource {
     },
     account: accountProbe(name, options),
   };
+}
+
+/** Returns the home that `userAbsent` has closed for this name, if the user gets it again. */
+function findHomeToOpen(state: UserState, options: UserOptions): string | undefined {
+  const closed = closedHomeOf(findingsOf(state));
+  const home = options.home ?? state.entry?.home;
+  return home === undefined || home.replace(/\/+$/, '') === closed ? closed : undefined;
+}
+
+function listOpening(state: UserState, options: UserOptions): readonly Change[] {
+  const home = findHomeToOpen(state, options);
+  return home === undefined ? [] : [{ path: `open ${home} again` }];
 }
 
 function checkOptions(name: string, options: UserOptions): UserOptions {
@@ -151,9 +168,6 @@ function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Ac
   });
   return { script: info.script, parse: (out) => predict(info.parse(out)), assumed: predict(undefined) };
 }
-
-/** Moving or re-owning a large home takes long. */
-export const homeTimeout = 3600;
 
 /** Runs useradd or usermod once, so that a rejected value changes nothing. */
 async function applyUser(

@@ -1,13 +1,14 @@
 // Probes that tell whether a recorded subject is still on the host. `declared` lists the subjects that the project has
 // now, because only the host knows that two names, such as a group and its gid, mean the same thing.
 
+import type { Fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
-import type { KeysState } from '../accounts/authorized-keys.ts';
 import { getent } from '../accounts/entries.ts';
 import { findFilesOf, printOwnGroup } from '../accounts/group-files.ts';
+import { type KeysState, listKeysInFile } from '../accounts/keys-probe.ts';
 import type { Login } from '../accounts/login.ts';
-import { type PublicKey, parsePublicKey } from '../accounts/public-keys.ts';
+import type { PublicKey } from '../accounts/public-keys.ts';
 import { takesGroup, userAbsent } from '../accounts/user-absent.ts';
 import { findGroup, firstRegularUid, type UserState } from '../accounts/user-plan.ts';
 import { combine } from '../combine.ts';
@@ -38,6 +39,8 @@ export interface Presence {
   readonly checksum?: string;
   /** For a user: set if its removal takes the group of its name, or if a missing user has such a group already. */
   readonly hasGroup?: true;
+  /** Set if it defeats something that is declared now. */
+  readonly fault?: Fault;
 }
 
 const gone: Presence = { state: 'absent' };
@@ -195,17 +198,18 @@ export function judgeMembership(
 }
 
 export function judgeKey(state: KeysState, own: Details, declared: readonly Subject[]): Presence {
-  const { entry, file } = state;
-  const defaultPath = `${entry?.home}/.ssh/authorized_keys`;
+  const defaultPath = `${state.entry?.home}/.ssh/authorized_keys`;
   const locate = ({ user, fingerprint, path = defaultPath }: Details): string => [user, fingerprint, path].join(' ');
   if (detailsOfType('key', declared).some((other) => locate(other) === locate(own))) return gone;
-  const { fingerprint, path = defaultPath } = own;
+  const { user, fingerprint, path = defaultPath } = own;
   if (declaresContent(declared, path)) return gone;
 
-  const keys = (file.content?.toString() ?? '').split('\n').map(parsePublicKey);
-  const key = keys.find((each) => each?.fingerprint === fingerprint);
-  if (key !== undefined && mayAdmit(key, own, state.login)) return present('this run may log in with it');
-  return key?.comment ? { ...present(), remark: `its comment is ${JSON.stringify(key.comment)}` } : present();
+  const key = listKeysInFile(state).find((each) => each.fingerprint === fingerprint);
+  if (key === undefined) return gone;
+  if (mayAdmit(key, own, state.login)) return present('this run may log in with it');
+  if (detailsOfType('key', declared).some((other) => other['user'] === user && other['fingerprint'] === fingerprint))
+    return present('it is declared for another file, and stays there only if that declaration comes first');
+  return key.comment ? { ...present(), remark: `its comment is ${JSON.stringify(key.comment)}` } : present();
 }
 
 /** Users may share a file with a `path`. A certificate is accepted through the line of its authority. */

@@ -25,21 +25,23 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
       const [a, b] = [await host.sh(sh`cat /srv/a.pub`), await host.sh(sh`cat /srv/b.pub`)];
       const keys = k.authorizedKeys('ada', [a]);
       await configure('');
-      expect(await host.notes(keys)).toEqual([]);
+      expect(await host.faults(keys)).toEqual([]);
       const remains = notes('can still log in as ada through /home/ada/.ssh/authorized_keys2');
-      expect(await host.notes(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
-      expect(await host.notes(k.authorizedKeysAbsent('ada', [b]))).toEqual(remains);
+      expect(await host.faults(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
+      expect(await host.faults(k.authorizedKeysAbsent('ada', [b]))).toEqual([]);
 
       await host.sh(sh`chmod o+w /home/ada`);
-      expect(await host.notes(keys)).toEqual(notes('others can write to /home/ada'));
+      expect(await host.faults(keys)).toEqual(notes('others can write to /home/ada'));
       await configure('StrictModes no\nMatch User ada\nAuthorizedKeysFile /etc/ssh/keys/%u%%\nPubkeyAuthentication no');
-      expect(await host.notes(keys)).toEqual(notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'));
+      expect(await host.faults(keys)).toEqual(
+        notes('AuthorizedKeysFile is /etc/ssh/keys/%u%%', 'PubkeyAuthentication'),
+      );
       await configure('AuthorizedKeysFile /etc/ssh/keys/%u%%');
-      expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
-      expect(await host.notes(k.authorizedKeys('ada', [a], { path: '/etc/dropbear/keys' }))).toEqual([]);
+      expect(await host.faults(k.authorizedKeys('ada', [a], { path: '/etc/ssh/keys/ada%' }))).toEqual([]);
+      expect(await host.faults(k.authorizedKeys('ada', [a], { path: '/etc/dropbear/keys' }))).toEqual([]);
 
       await host.stub('sshd', 'echo port 22');
-      expect(await host.notes(keys), 'without the keyword').toEqual([]);
+      expect(await host.faults(keys), 'without the keyword').toEqual([]);
     },
   );
 
@@ -47,7 +49,8 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
     const host = await machine(shell);
     expect(await host.notes(k.user('ada', { shell: '/bin/sh' }))).toEqual([]);
     await host.sh(sh`chage -E 1 ada; chown 0 /home/ada`);
-    expect(await host.notes(k.user('ada', { shell: '/bin/none' }))).toEqual(
+    expect(await host.faults(k.user('ada', { shell: '/bin/none' }))).toEqual(notes('/bin/none is not installed'));
+    expect(await host.notes(k.user('ada'))).toEqual(
       notes('/bin/none is not installed', 'has expired', '/home/ada, belongs to root'),
     );
     expect(await host.notes(k.user('ada', { shell: '/bin/sh', locked: true, createHome: false }))).toEqual([]);

@@ -1,4 +1,5 @@
 import { expect } from 'vitest';
+import { describeFault } from '../../../lib/core/faults.ts';
 import type { AnyResource, Change, Probe } from '../../../lib/resources/contract.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { converge, noPriorChanges, probeOn, runOn, type Shell } from '../../support/resource-harness.ts';
@@ -14,6 +15,8 @@ export interface Machine extends Sandbox {
   check(resource: AnyResource): Promise<readonly string[]>;
   /** Applies a resource, and returns its notes. */
   notes(resource: AnyResource): Promise<readonly string[]>;
+  /** Applies a resource, and returns the faults that its probe shows afterwards, each with its fix. */
+  faults(resource: AnyResource): Promise<readonly string[]>;
   read<State>(probe: Probe<State>): Promise<State>;
 }
 
@@ -39,6 +42,10 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
       const notes: string[] = [];
       await converge(shell, resource, { ...environment, note: (text) => void notes.push(text) });
       return notes;
+    },
+    async faults(resource) {
+      await converge(shell, resource, environment);
+      return (resource.probe.faults?.(await probeOn(shell, resource, environment)) ?? []).map(describeFault);
     },
     async read(probe) {
       const { code, stdout, stderr } = await runOn(shell, probe.script, environment);

@@ -26,11 +26,11 @@ describe.each(shells)('under %s', (shell) => {
   it.each(['!', '!*', '!$6$a$b'])('names the password %s, for which sshd without PAM refuses keys', async (field) => {
     const { host, keys, logIn } = await withSshd(shell, 'no');
     await host.sh(sh`useradd -m -p ${field} ada`);
-    expect(await host.notes(keys)).toEqual([expect.stringContaining("set passwordHash: '*' and locked: false")]);
+    expect(await host.faults(keys)).toEqual([expect.stringContaining("set passwordHash: '*' and locked: false")]);
     expect(await logIn()).toBe('refused');
 
     await host.ensure(user('ada', { passwordHash: '*', locked: false }));
-    expect(await host.notes(keys)).toEqual([]);
+    expect(await host.faults(keys)).toEqual([]);
     expect(await logIn()).toBe('accepted');
   });
 
@@ -38,7 +38,7 @@ describe.each(shells)('under %s', (shell) => {
     const { host, keys, logIn } = await withSshd(shell, 'yes');
     await host.sh(sh`useradd -m -p '*' ada; echo 'ada ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/ada`);
     expect(await host.ensure(lock, { ...byKey, SUDO_USER: 'ada' })).toEqual(['lock password']);
-    expect(await host.notes(keys)).toEqual([]);
+    expect(await host.faults(keys)).toEqual([]);
     expect(await logIn()).toBe('accepted');
   });
 

@@ -2,9 +2,10 @@ import { expect, it } from 'vitest';
 import { acceptNotes } from '../../../../lib/resources/accept-notes.ts';
 import { groupAbsent } from '../../../../lib/resources/accounts/group.ts';
 import { membershipAbsent } from '../../../../lib/resources/accounts/membership.ts';
+import { user } from '../../../../lib/resources/accounts/user.ts';
 import { userAbsent } from '../../../../lib/resources/accounts/user-absent.ts';
 import { sh } from '../../../../lib/script/sh.ts';
-import { converge, noPriorChanges } from '../../../support/resource-harness.ts';
+import { converge, noPriorChanges, shells } from '../../../support/resource-harness.ts';
 import { expectFailure, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
@@ -26,7 +27,12 @@ it('ends the access of a user with a process, and removes the account once that 
   expect(await host.ensure(userAbsent('al'))).toEqual([expect.stringContaining('expire the account')]);
   expect(await host.sh(sh`${sudo}; ${access}; systemctl is-active work`)).toBe('denied\nal\n1\nactive');
   expect(await host.check(userAbsent('al'))).toEqual([]);
-  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('endProcesses: true')]);
+  expect(await host.faults(userAbsent('al'))).toEqual([expect.stringContaining('endProcesses: true')]);
+  const waiting = userAbsent('al', { endProcesses: false });
+  expect([await host.faults(waiting), await host.notes(waiting)]).toEqual([
+    [],
+    [expect.stringContaining('keep running')],
+  ]);
   await host.sh(sh`systemctl stop work`);
   expect(await host.notes(userAbsent('al'))).toEqual([]);
   expect(await host.sh(sh`getent passwd al || echo gone`)).toBe('gone');
@@ -83,19 +89,68 @@ it.each([
   expect(await host.sh(access)).toBe('al\n1');
 });
 
-it('notes a home that stays, once', async () => {
+const readAs = (name: string, path: string) => sh`setpriv --reuid ${name} cat ${path} 2>/dev/null || echo denied`;
+
+it.each(shells)(
+  'closes the home to the next user of the uid, and opens it for the same name, under %s',
+  async (shell) => {
+    const host = await machine(shell);
+    await host.sh(sh`chmod 755 /home /var/mail; useradd -m -u 4121 al; chmod 750 /home/al
+for path in /home/al/diary /var/mail/al; do echo private >"$path"; chown al:al "$path"; chmod 600 "$path"; done`);
+    expect(await host.ensure(userAbsent('al'))).toContain('close /home/al (root, 0700)');
+    expect(await host.notes(userAbsent('al'))).toEqual([]);
+
+    await host.ensure(user('bo', { uid: 4121 }));
+    const read = (name: string) => host.sh(sh`${readAs(name, '/home/al/diary')}; ${readAs(name, '/var/mail/al')}`);
+    expect(await read('bo')).toBe('denied\ndenied');
+
+    expect(await host.ensure(user('al'))).toEqual(['create user', 'open /home/al again']);
+    expect([await read('al'), await read('bo')]).toEqual(['private\nprivate', 'denied\ndenied']);
+    expect(await host.sh(sh`stat -c '%U:%G %a' /home/al /home/al/diary`)).toBe('al:al 750\nal:al 600');
+  },
+);
+
+it('closes the home of an account that is already gone, without notifying handlers', async () => {
   const host = await machine();
-  await host.sh(sh`useradd -m -u 4121 al; useradd -m bo; useradd -M -d /srv cy`);
-  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('the next user with uid 4121')]);
-  for (const resource of [userAbsent('al'), acceptNotes(userAbsent('bo'), 'home-kept'), userAbsent('cy')])
+  await host.sh(sh`useradd -m -u 4121 al; userdel al`);
+  const resource = userAbsent('al');
+  expect(resource.probe.notifies?.(await host.read(resource.probe), noPriorChanges)).toBe(false);
+  expect(await host.ensure(resource)).toEqual(['close /home/al (root, 0700)']);
+  await host.ensure(user('al', { home: '/srv/al' }));
+  expect(await host.sh(sh`stat -c '%u %a' /home/al`)).toBe('0 700');
+});
+
+it.each([
+  ["a system account's", sh`useradd -r -m -d /home/al -u 912 al`],
+  ['outside /home', sh`useradd -m -d /srv/al al`],
+  ["above another user's", sh`useradd -m al; useradd -m -d /home/al/bo bo`],
+  ['on a network file system', sh`useradd -m al; : >/run/nfs`],
+])('only notes a home that is %s', async (_, prepare) => {
+  const host = await machine();
+  // A stub, because the tests have no NFS server.
+  await host.stub('stat', 'if [ "$1" = -f ] && [ -e /run/nfs ]; then echo nfs; else exec /usr/bin/stat "$@"; fi');
+  const observe = sh`find /home /srv -printf '%p %U %m\n'`;
+  const before = await host.sh(sh`${prepare}; ${observe}`);
+  expect(await host.notes(userAbsent('al'))).toContainEqual(expect.stringContaining('the next user with uid'));
+  expect(await host.sh(observe)).toBe(before);
+});
+
+it('gives no note for an accepted home, or for one of root', async () => {
+  const host = await machine();
+  await host.sh(sh`useradd -m -d /srv/bo bo; useradd -M -d /srv cy`);
+  for (const resource of [acceptNotes(userAbsent('bo'), 'home-kept'), userAbsent('cy')])
     expect(await host.notes(resource)).toEqual([]);
 });
 
-it('notes the crontab of a removed user, and the files of a removed group', async () => {
+it('moves the crontab of a removed user, and notes the files of a removed group', async () => {
   const host = await machine();
   await host.sh(sh`useradd -M al; groupadd -g 4733 finance; groupadd -g 4734 unused; install -d -g finance /srv/finance
-mount -t tmpfs none /var/spool; mkdir -p /var/spool/cron/crontabs; : >/var/spool/cron/crontabs/al`);
-  expect(await host.notes(userAbsent('al'))).toEqual([expect.stringContaining('/var/spool/cron/crontabs/al, stays')]);
+mount -t tmpfs none /var/spool; mkdir -p /var/spool/cron/crontabs
+for name in al gone; do echo "@daily $name" >/var/spool/cron/crontabs/$name; done`);
+  for (const name of ['al', 'gone']) expect(await host.notes(userAbsent(name))).toEqual([]);
+  expect(await host.sh(sh`ls /var/spool/cron/crontabs; cat /var/lib/konverge/replaced-cron/crontabs/*`)).toBe(
+    '@daily al\n@daily gone',
+  );
   expect(await host.notes(groupAbsent('finance'))).toEqual([expect.stringMatching(/\/srv\/finance.*keep gid 4733/)]);
   expect(await host.notes(groupAbsent('unused'))).toEqual([]);
 });
@@ -106,7 +161,7 @@ it("removes one membership, but not the login user's in sudo", async () => {
   await expectFailure(host, membershipAbsent('al', 'sudo'), 'Refused', access, { KONVERGE_LOGIN_USER: 'al' });
   await host.ensure(membershipAbsent('al', 'sudo'));
   expect(await host.sh(access)).toBe('al adm');
-  expect(await host.notes(membershipAbsent('al', 'al'))).toEqual([expect.stringContaining('primary group')]);
+  expect(await host.faults(membershipAbsent('al', 'al'))).toEqual([expect.stringContaining('primary group')]);
   expect(await host.ensure(membershipAbsent('bo', 'missing'))).toEqual([]);
 });
 
@@ -114,6 +169,6 @@ it('names the home that removeHome comes too late for', async () => {
   const host = await machine();
   await host.sh(sh`useradd -m -u 4120 al; userdel al`);
   expect(await host.notes(userAbsent('al', { removeHome: true }))).toEqual([expect.stringContaining('/home/al stays')]);
-  await host.sh(sh`chown root /home/al`);
+  await host.sh(sh`rm -r /home/al`);
   expect(await host.notes(userAbsent('al', { removeHome: true }))).toEqual([]);
 });

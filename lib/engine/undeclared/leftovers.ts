@@ -1,0 +1,68 @@
+// Turns the entries that are no longer declared into the list of leftovers, and into faults for those that grant access.
+
+import { type Fault, type FoundFault, fault } from '../../core/faults.ts';
+import { redact } from '../../core/secret.ts';
+import { printableJson } from '../../core/terminal.ts';
+import type { Undeclared } from '../../report/events.ts';
+import { undeclaredTitle } from '../../report/undeclared.ts';
+import { subjectKey } from '../../resources/subjects/declared.ts';
+import type { Presence } from '../../resources/subjects/presence.ts';
+import { inRemovalOrder } from '../../resources/subjects/removal.ts';
+import { userSubject } from '../../resources/subjects/subject.ts';
+import { adviseOn } from './advice.ts';
+import type { Entry } from './playbook-record.ts';
+
+export interface ProbedEntry {
+  readonly entry: Entry;
+  readonly presence: Presence;
+}
+
+export interface Leftovers {
+  readonly undeclared: readonly Undeclared[];
+  readonly faults: readonly FoundFault[];
+}
+
+export const noLeftovers: Leftovers = { undeclared: [], faults: [] };
+
+interface Declared {
+  /** What the host's playbooks declare now. */
+  readonly declared: readonly Entry[];
+  /** The `subjectKey` of all that this run declares to be absent. */
+  readonly absentKeys: ReadonlySet<string>;
+}
+
+export function describeLeftovers(
+  host: string,
+  remaining: readonly ProbedEntry[],
+  { declared, absentKeys }: Declared,
+): Leftovers {
+  const described = inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, presence }) => ({
+    item: { host, role: entry.role, kind: entry.type, name: entry.name, ...adviseOn(entry, presence, declared) },
+    found: presence.fault ?? findKeyFault(entry, absentKeys),
+  }));
+
+  return {
+    undeclared: described.map(({ item }) => item),
+    faults: described.flatMap(({ item, found }) =>
+      // An entry without a removal is invalid.
+      found === undefined || item.removal === undefined
+        ? []
+        : { fault: { ...found, fix: describeFix(item) }, scope: { host, role: item.role } },
+    ),
+  };
+}
+
+/** The key of a user who is declared absent admits nobody, unless other users may share its file. */
+function findKeyFault({ type, name, removal, details = {} }: Entry, absent: ReadonlySet<string>): Fault | undefined {
+  if (type !== 'key' || removal !== undefined) return undefined;
+  const { user = '', path } = details;
+  const isOwnFile = path === undefined || path.split(/[/.]/).includes(user);
+  if (isOwnFile && absent.has(subjectKey(userSubject(user)))) return undefined;
+  return fault('undeclared-key', { message: `the key ${name} is no longer declared, but has not been removed` });
+}
+
+function describeFix(item: Undeclared): string {
+  const remarks = [...new Set([item.keepReason, item.caution])].filter(Boolean).join('; ');
+  const name = printableJson(JSON.stringify(redact(undeclaredTitle(item))));
+  return `if your checkout is up to date, remove it with ${item.removal}${remarks && ` (${remarks})`}; to keep it, add ${name} to konverge.accept`;
+}

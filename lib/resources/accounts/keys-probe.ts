@@ -1,0 +1,66 @@
+import { type Script, sh } from '../../script/sh.ts';
+import type { Probe } from '../contract.ts';
+import type { TextState } from '../files/edit.ts';
+import { type PathState, parsePathState } from '../files/path-probe.ts';
+import { statFormat } from '../files/path-script.ts';
+import { baseName, parentDir } from '../files/paths.ts';
+import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
+import { withQuery } from '../query.ts';
+import { getent, parseUserEntry, type UserEntry } from './entries.ts';
+import { type Login, parseLogin, printLogin } from './login.ts';
+import { type PublicKey, parsePublicKey } from './public-keys.ts';
+
+export interface KeysState {
+  readonly login: Login;
+  readonly entry: UserEntry | undefined;
+  readonly hasHome: boolean;
+  /** The directory of the file. */
+  readonly directory: PathState;
+  readonly file: TextState;
+}
+
+/**
+ * Prints a line each for the login, the passwd entry and the home, then the directory and the file as `inspectPath`
+ * does, then the content. The default path depends on the entry, so `inspectPath` itself cannot be used.
+ */
+export function keysProbe(name: string, path: string | undefined): Probe<KeysState> {
+  const script = sh`
+${defineSafePath()}
+${printLogin}
+entry=$(${getent('passwd', [name])}) || exit
+printf '%s\n' "$entry"
+home=\${entry%:*}; home=\${home##*:}
+if [ -d "$home" ]; then echo home; else echo; fi
+${path === undefined ? sh`[ "$home" ] || { echo absent; exit; }` : sh``}
+${path === undefined ? inspect(sh`"\${home%/}/.ssh"`, 'authorized_keys') : inspect(sh`${parentDir(path)}`, baseName(path))}`;
+  return withQuery({ kind: 'authorizedKeys', name, path }, { script, parse: parseKeysState });
+}
+
+const inspect = (dir: Script, name: string): Script => sh`
+enter_dir ${dir} 2>/dev/null
+case $? in 0) ;; 67) ${reportUntrusted} ;; *) echo absent; exit ;; esac
+stat -c ${statFormat} . || exit
+name=${name}
+if [ -h "./$name" ]; then echo symlink; readlink "./$name"; exit; fi
+if [ ! -e "./$name" ]; then echo absent; exit; fi
+open_file "$name" 2>/dev/null
+case $? in 0) ;; 67) ${reportUntrusted} ;; *) stat -c ${statFormat} "./$name"; exit ;; esac
+stat -L -c ${statFormat} "$file" && cat "$file"`;
+
+function parseKeysState(out: Buffer): KeysState {
+  const [login = '', entry = '', home = ''] = out.toString('latin1').split('\n', 3);
+  const parent = parsePathState(out.subarray(login.length + entry.length + home.length + 3));
+  const { state, rest } = parent.state.type === 'absent' ? parent : parsePathState(parent.rest);
+  return {
+    login: parseLogin(login),
+    entry: entry === '' ? undefined : parseUserEntry(Buffer.from(entry, 'latin1').toString()),
+    hasHome: home === 'home',
+    directory: parent.state,
+    file: state.type === 'file' ? { ...state, content: rest } : state,
+  };
+}
+
+export const listKeysInFile = ({ file }: KeysState): readonly PublicKey[] =>
+  (file.content?.toString() ?? '').split('\n').flatMap((line) => parsePublicKey(line) ?? []);
+
+export const sshDirectoryOf = ({ home }: UserEntry): string => `${home.replace(/\/+$/, '')}/.ssh`;

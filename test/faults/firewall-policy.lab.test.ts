@@ -53,8 +53,10 @@ test.each<[string, Host]>([
   const readUnit = () => ssh(host, `systemctl is-active ${name} || :`);
   expect(observe(host)).toEqual({ host: true, guest: true });
 
+  expect(run(host, 'undeclared').failures[0]?.error.message).toContain('firewall-forwarding');
+  expect([observe(host), readUnit()]).toEqual([{ host: true, guest: true }, 'inactive']);
+
   const failed = run(host, 'failing');
-  expect(failed.stdout).toContain('firewall-forwarding');
   expect(failed.failures[0]?.error.message).toContain('rolled back');
   expect([observe(host), readUnit()]).toEqual([{ host: true, guest: true }, 'inactive']);
 

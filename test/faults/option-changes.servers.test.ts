@@ -60,6 +60,12 @@ async function expectChange(title: string, walk: Walk, host, options, fresh, all
     return;
   }
 
+  if (allowed !== undefined && 'fault' in allowed) {
+    for (const run of ['first', 'second'])
+      await expect(host.run(options), `${title}: the ${run} run`).rejects.toThrow(allowed.fault);
+    return;
+  }
+
   const predicted = await host.run(options, true);
   const { changes, notes } = await host.run(options);
   const after = await host.snapshot();

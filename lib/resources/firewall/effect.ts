@@ -24,6 +24,8 @@ export interface Entry extends Traffic {
   readonly isNarrowed: boolean;
   /** Set if it has a rate limit. */
   readonly isLimited?: boolean;
+  /** Missing for a rule. `published` is a port that Docker publishes on all addresses. */
+  readonly origin?: 'policy' | 'published';
 }
 
 export const allPorts: PortRange = { first: 1, last: 65_535 };
@@ -31,6 +33,9 @@ export const allTraffic: Traffic = { ...allPorts, protocol: 'any', from: undefin
 
 export const toEntries = (label: string, action: Action, traffic: Traffic, isNarrowed = false): readonly Entry[] =>
   sourcesOf(traffic).map((from) => ({ ...traffic, from, label, action, isNarrowed }));
+
+export const toPolicyEntries = (label: string, action: Action): readonly Entry[] =>
+  toEntries(label, action, allTraffic).map((entry) => ({ ...entry, origin: 'policy' }));
 
 const prefixOf = (network: string): number => parseNetwork(network)?.prefix ?? 0;
 
@@ -40,7 +45,7 @@ const includesNetwork = (outer: string, inner: string): boolean =>
 const includesSource = (outer: Traffic, inner: string): boolean =>
   sourcesOf(outer).some((network) => includesNetwork(network, inner));
 
-const includes = (outer: Traffic, inner: Entry): boolean =>
+export const includes = (outer: Traffic, inner: Traffic & Pick<Entry, 'from'>): boolean =>
   [inner.protocol, 'any'].includes(outer.protocol) &&
   outer.first <= inner.first &&
   inner.last <= outer.last &&
@@ -84,26 +89,38 @@ const blocksSomeSources = (entry: Entry, rule: Rule): boolean =>
 
 const verbs: Readonly<Record<Action, string>> = { allow: 'admits', deny: 'drops', reject: 'rejects' };
 
+/** An entry that decides some of a rule's traffic differently, reduced to that part. */
+export interface Exception {
+  readonly entry: Entry;
+  readonly text: string;
+}
+
 /** Says which entries give some of the rule's traffic another result than the rule declares. */
-export function describeExceptions(entries: readonly Entry[], rule: Rule): readonly string[] {
+export function describeExceptions(entries: readonly Entry[], rule: Rule): readonly Exception[] {
   const unexpected = entries.filter((entry) => rule.action !== 'allow' || !blocksSomeSources(entry, rule));
   const deciding = listDeciding(unexpected, rule);
   if (rule.action !== undefined) {
     const exceptions = deciding.filter(({ action }) => action !== rule.action);
-    return exceptions.map(({ label, action }) => `${label} comes first, and ${verbs[action]} traffic of this rule`);
+    return exceptions.map((entry) => ({
+      entry,
+      text: `${entry.label} comes first, and ${verbs[entry.action]} traffic of this rule`,
+    }));
   }
   // A rule for fewer sources is the usual replacement for the removed one.
   const open = deciding.filter(({ action, from }) => action === 'allow' && sourcesOf(rule).includes(from));
-  return open.map(({ label }) => `${label} still admits this traffic`);
+  return open.map((entry) => ({ entry, text: `${entry.label} still admits this traffic` }));
 }
 
 /** Says which entries admit all sources of a rule before its rate limit applies. One for fewer sources is an exemption. */
-export function describeUnlimited(entries: readonly Entry[], rule: Rule): readonly string[] {
+export function describeUnlimited(entries: readonly Entry[], rule: Rule): readonly Exception[] {
   if (rule.isLimited !== true) return [];
   return listDeciding(entries, rule)
     .filter((entry) => entry.action === 'allow' && entry.isLimited !== true && !entry.isNarrowed)
     .filter(({ from }) => sourcesOf(rule).includes(from))
-    .map(({ label }) => `${label} comes first, and admits traffic of this rule without a rate limit`);
+    .map((entry) => ({
+      entry,
+      text: `${entry.label} comes first, and admits traffic of this rule without a rate limit`,
+    }));
 }
 
 /** Says which allowing entries admit none of a blocking rule's traffic, although they are probably meant to. */

@@ -9,10 +9,12 @@ import { undoneBy } from '../rollback/undo.ts';
 import { withRollback } from '../rollback/with-rollback.ts';
 import { unmask } from '../services/unit.ts';
 import { kindWithTraits } from '../traits.ts';
+import type { Desired } from './desired-policy.ts';
 import type { FirewallRuleAbsentOptions } from './firewall-rule.ts';
 import { forwardedBy, listPolicySteps, zoneOf } from './firewalld-policy.ts';
+import { checkForwarding, listBootDifferences } from './forwarding.ts';
 import type { Step } from './plan.ts';
-import { type Desired, listBootDifferences, noteForwarding, predictCuts } from './policy-notes.ts';
+import { predictCuts } from './policy-notes.ts';
 import {
   ambiguityError,
   checkSelection,
@@ -29,7 +31,7 @@ export interface FirewallEnabledOptions extends Pick<FirewallRuleAbsentOptions, 
   readonly incoming?: 'deny' | 'reject' | 'allow';
   /**
    * What happens to traffic that the host forwards, as for containers, VMs or a VPN, if no rule matches. Without it, a
-   * firewall that is turned on usually blocks that traffic, and a note says so.
+   * change that would block such traffic is refused.
    */
   readonly forwarded?: 'allow' | 'deny';
 }
@@ -67,7 +69,10 @@ function enabledResource(desired: Desired): Resource<FirewallState> {
     ...kindWithTraits('firewallEnabled', {}),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe,
+    probe: {
+      ...probe,
+      notifies: (state) => listSteps(state, desired)?.some(({ isRepair }) => isRepair !== true) ?? true,
+    },
     diff(state): readonly Change[] {
       const steps = listSteps(state, desired);
       if (steps === undefined) return [{ path: `turn on the firewall with default policy ${incoming}` }];
@@ -92,7 +97,7 @@ function enabledResource(desired: Desired): Resource<FirewallState> {
         });
       }
 
-      noteForwarding(host, state, desired);
+      checkForwarding(host, state, desired);
       await host.run(stepsScript(select(state, firewall), id, steps), { what: 'turn on the firewall' });
     },
     evidence: evidenceOf([id, incoming, ...(forwarded === undefined ? [] : [forwarded])]),
@@ -143,6 +148,7 @@ const startUfwUnit: Step = {
   script: sh`systemctl start ufw.service`,
   undo: sh`systemctl stop ufw.service`,
   isDetail: true,
+  isRepair: true,
 };
 
 /** Returns undefined if the firewall is not installed. */
@@ -161,8 +167,7 @@ function listSteps(state: FirewallState, desired: Desired): readonly Step[] | un
     ...listUfwSteps(ufw, ufwPolicies, desired),
     ...listBootSteps(name, unitFiles?.[name]),
   ];
-  // Earlier releases left the unit inactive, so that alone is no drift.
-  return steps.length > 0 && ufwPolicies?.isUnitInactive === true ? [...steps, startUfwUnit] : steps;
+  return ufwPolicies?.isUnitInactive === true ? [...steps, startUfwUnit] : steps;
 }
 
 function listBootSteps(name: string, unitFile = ''): readonly Step[] {

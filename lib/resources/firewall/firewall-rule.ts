@@ -1,25 +1,26 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { type Fault, fault, refuseFault } from '../../core/faults.ts';
 import { parseNetwork } from '../../core/ip.ts';
 import type { AnyResource, Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
-import { type Note, withId } from '../note-ids.ts';
 import { undoneBy } from '../rollback/undo.ts';
 import { firewallRuleSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { describeExceptions, describeOverridden, describeUnlimited, describeWider } from './effect.ts';
 import { planFirewalld } from './firewalld.ts';
 import { type Plan, withoutLimit } from './plan.ts';
 import {
   actionOf,
   appliesToLogin,
   describeLogin,
-  formatPortRange,
+  formatPort,
+  formatRuleId,
   type LoginConnection,
   parsePortRange,
   type Rule,
   toNetwork,
 } from './rule.ts';
+import { listRuleRemarks } from './rule-remarks.ts';
 import {
   ambiguityError,
   checkSelection,
@@ -44,13 +45,16 @@ export interface FirewallRuleAbsentOptions {
 export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
   /** `deny` drops packets, and `reject` answers them with an error. Both take precedence over `allow`, the default. */
   readonly action?: 'allow' | 'deny' | 'reject';
-  /** With `allow`, rejects a client from its sixth connection within 30 seconds. Only ufw has this. */
+  /**
+   * With `allow`, `true` rejects a client from its sixth connection within 30 seconds. Only ufw has this. `false` removes
+   * a rate limit that the host has. By default, that stays.
+   */
   readonly limit?: boolean;
 }
 
 /**
- * Allows or blocks incoming traffic to a port, with ufw or firewalld. `firewallEnabled` turns the firewall on. A note
- * names each other rule that decides some of this traffic differently.
+ * Allows or blocks incoming traffic to a port, with ufw or firewalld. `firewallEnabled` turns the firewall on. Another
+ * rule that decides some of this traffic differently gets a note, and one that decides all of it fails the host.
  * @throws BadInput for an invalid option; Refused if the rule would block this run's SSH login
  * @example
  * ```ts
@@ -58,19 +62,19 @@ export interface FirewallRuleOptions extends FirewallRuleAbsentOptions {
  * ```
  */
 export function firewallRule(port: string, options: FirewallRuleOptions = {}): Resource<FirewallState> {
-  const { action = 'allow', limit = false, firewall } = options;
+  const { action = 'allow', limit, firewall } = options;
   const title = `firewallRule ${port}`;
   if (!['allow', 'deny', 'reject'].includes(action)) {
     const fix = "use 'allow', 'deny' or 'reject'; for a rate limit, set limit: true";
     throw badInput(`${title}: unknown action '${action}'`, { fix });
   }
-  if (typeof limit !== 'boolean')
+  if (limit !== undefined && typeof limit !== 'boolean')
     throw badInput(`${title}: limit is not a boolean`, { fix: 'use true or false; the rate cannot be changed' });
 
-  const isLimited = limit && action === 'allow';
+  const isLimited = limit === true && action === 'allow';
   if (isLimited && firewall === 'firewalld') throw badInput(`${title}: ${noLimit.message}`, { fix: noLimit.fix });
 
-  const effect = { action, ...(isLimited && { isLimited }) };
+  const effect = { action, ...(isLimited && { isLimited }), ...(limit === false && { endsLimit: true }) };
   const rule = { ...toRule(title, port, options), ...effect };
   return ruleResource('firewallRule', rule, firewall);
 }
@@ -82,7 +86,7 @@ const noLimit = {
 };
 
 /**
- * Removes the rule for this port and source, whatever its action. A note names each other rule that keeps the port open.
+ * Removes the rule for this port and source, whatever its action. The host fails if an undeclared rule keeps the port open.
  * @throws BadInput for an invalid option; Refused if no other rule admits this run's SSH login
  * @example
  * ```ts
@@ -114,11 +118,6 @@ function toRule(title: string, port: string, { from, firewall, zone }: FirewallR
   return { ...range, protocol, from: network, zone, action: undefined };
 }
 
-const formatPort = (rule: Rule): string => `${formatPortRange(rule)}/${rule.protocol}`;
-
-const formatId = (rule: Rule): string =>
-  `${formatPort(rule)}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
-
 const ruleKey = Symbol('rule');
 
 interface WithRule {
@@ -129,7 +128,7 @@ interface WithRule {
 export const ruleOf = (resource: AnyResource & WithRule): Rule | undefined => resource[ruleKey];
 
 function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<FirewallState> & WithRule {
-  const id = formatId(rule);
+  const id = formatRuleId(rule);
   const action = actionOf(rule);
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
 
@@ -137,7 +136,9 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: firewallProbe((state) => listNotes(state, rule, select(state, firewall), planFor(state, rule, firewall))),
+    probe: firewallProbe((state) =>
+      listRuleRemarks(state, rule, select(state, firewall), planFor(state, rule, firewall)),
+    ),
     diff(state): readonly Change[] {
       const plan = planFor(state, rule, firewall);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];
@@ -145,11 +146,10 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
       const condition = plan.endsLogin ? { dependsOn: 'an earlier rule that admits this SSH login' } : {};
       return plan.steps.map(({ what }) => ({ path: what, ...condition }));
     },
-    explain(host, changes) {
-      const fix = 'to keep it, set limit: true with ufw, and remove this rule with firewalld';
-      if (changes.some(({ path }) => path.includes(withoutLimit)))
-        host.note?.(`${id}: this rule ends the rate limit that the host has for it; ${fix}`, 'firewall-limit-removed');
-      return Promise.resolve(changes);
+    explain(_host, changes) {
+      const endsLimitUnasked = rule.endsLimit !== true && changes.some(({ path }) => path.includes(withoutLimit));
+      const error = endsLimitUnasked ? refuseFault(limitRemoved(id)) : undefined;
+      return error === undefined ? Promise.resolve(changes) : Promise.reject(error);
     },
     refuse: (state) =>
       lockoutError(id, rule, state.login) ??
@@ -167,7 +167,8 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
 
       await host.run(stepsScript(select(state, firewall), id, plan.steps), { what: `change the firewall for ${id}` });
     },
-    evidence: evidenceOf(rule),
+    // Handlers compare this digest, which `limit: false` must not change.
+    evidence: evidenceOf({ ...rule, endsLimit: undefined }),
     manages: { [`firewall ${id}`]: action ?? 'absent' },
     ...undoneBy((state: FirewallState) =>
       undoSteps(select(state, firewall), planFor(state, rule, firewall)?.steps ?? []),
@@ -177,13 +178,20 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
 }
 
 /** Returns undefined if the firewall is not installed. */
-function planFor(state: FirewallState, rule: Rule, firewall: Firewall): Plan | undefined {
+export function planFor(state: FirewallState, rule: Rule, firewall: Firewall): Plan | undefined {
   const { ufw, firewalld, login } = state;
   if (select(state, firewall) === 'firewalld') return firewalld && planFirewalld(firewalld, rule, login);
   if (ufw === undefined) return undefined;
   const plan = planUfw(ufw, rule, login);
-  return { ...plan, steps: [...listUnfinished(state, formatId(rule)), ...plan.steps] };
+  return { ...plan, steps: [...listUnfinished(state, formatRuleId(rule)), ...plan.steps] };
 }
+
+/** A limit for all of the rule's traffic stays, and needs no change. */
+const limitRemoved = (id: string): Fault =>
+  fault('firewall-limit-removed', {
+    message: `the rule for ${id} would end the rate limit that firewalld has for a part of this traffic`,
+    fix: 'narrow the ports or `from` to keep it, or set limit: false',
+  });
 
 const limitError = ({ isLimited }: Rule, firewall: Firewall): KonvergeError | undefined =>
   isLimited === true && firewall === 'firewalld' ? refused(noLimit.message, { fix: noLimit.fix }) : undefined;
@@ -194,23 +202,4 @@ function lockoutError(id: string, rule: Rule, login: LoginConnection | undefined
   return refused(`a rule to ${rule.action} ${id} would lock out ${describeLogin(login)}`, {
     fix: 'narrow the ports or `from`; to restrict SSH, allow it from your networks and remove the wider rule with firewallRuleAbsent()',
   });
-}
-
-/** Says why traffic may not get the result that a rule declares, once the rule is in place. */
-function listNotes(state: FirewallState, rule: Rule, firewall: Firewall, plan: Plan | undefined): readonly Note[] {
-  if (firewall === undefined || plan === undefined || plan.steps.length > 0) return [];
-  const inactive =
-    state[firewall]?.isActive === false
-      ? [`${firewall} is not active, so its rules have no effect yet; turn it on with firewallEnabled()`]
-      : [];
-  const entries = [...state.published, ...plan.entries];
-  const forRule = (id: string, texts: readonly string[]): readonly Note[] =>
-    [...new Set(texts)].map((text) => ({ id, text: `${formatId(rule)}: ${text}` }));
-  return [
-    ...withId('firewall-inactive', inactive),
-    ...forRule('firewall-rule-unused', plan.notes),
-    ...forRule('firewall-exception', [...describeExceptions(entries, rule), ...describeUnlimited(entries, rule)]),
-    ...forRule('firewall-rule-overridden', describeOverridden(plan.entries, rule)),
-    ...forRule('firewall-wider-rule', describeWider(entries, rule)),
-  ];
 }

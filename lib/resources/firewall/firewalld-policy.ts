@@ -43,8 +43,14 @@ export function chooseTarget(state: FirewalldState, name: string, { incoming, fo
 export const listPolicySteps = (state: FirewalldState, name: string, policy: Policy): readonly Step[] =>
   listConfigurations(state, name).flatMap((each) => {
     const target = each.label === 'permanent' ? chooseTarget(state, name, policy) : each.zone.targetName;
-    return toSteps(each, listEdits(each.zone, policy.incoming, target));
+    const closing = policy.forwarded === 'deny' && each.zone.forwardsWithin ? [closeForwarding] : [];
+    return [
+      ...toSteps(each, listEdits(each.zone, policy.incoming, target)),
+      ...toSteps(each, closing).map((step) => ({ ...step, isRepair: true })),
+    ];
   });
+
+const closeForwarding: Edit = { what: 'stop forwarding between the interfaces', calls: [['--remove-forward']] };
 
 function listEdits(zone: Zone, incoming: Action, target: string): readonly Edit[] {
   const what = `set default policy ${incoming}`;

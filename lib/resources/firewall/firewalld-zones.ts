@@ -2,7 +2,7 @@
 
 import { type Script, sh } from '../../script/sh.ts';
 import { readFields, trimmedLines } from '../parse.ts';
-import { allTraffic, type Entry, toEntries } from './effect.ts';
+import { allTraffic, type Entry, toEntries, toPolicyEntries } from './effect.ts';
 import { defaultZone, firewalldIsStarted } from './programs.ts';
 import { type Action, anywhere, parsePortRange, type Traffic, toNetwork } from './rule.ts';
 
@@ -31,6 +31,8 @@ export interface RichRule {
   readonly isPlain: boolean;
   /** Set if it has a rate limit. */
   readonly isLimited: boolean;
+  /** Set if it has a condition that its entries do not show, other than a rate limit. */
+  readonly hasOtherCondition: boolean;
   readonly entries: readonly Entry[];
 }
 
@@ -49,6 +51,8 @@ export interface Zone {
   readonly protocols: readonly string[];
   /** Set if its ICMP blocks name the only types that it admits. */
   readonly invertsIcmpBlocks: boolean;
+  /** Its option `forward`, which admits the traffic between its own interfaces and sources, whatever the target. */
+  readonly forwardsWithin: boolean;
 }
 
 type Zones = ReadonlyMap<string, Zone>;
@@ -121,10 +125,11 @@ function parseZone(name: string, rows: readonly string[], portsOf: PortsOf): Zon
       ...words('services').flatMap((service) => portsOf(service).flatMap((port) => admit(`service ${service}`, port))),
       ...words('protocols').flatMap((protocol) => admit(`protocol ${protocol}`, { ...allTraffic, protocol })),
     ],
-    target: field('target:') === 'ACCEPT' ? admit('target ACCEPT', allTraffic) : [],
+    target: field('target:') === 'ACCEPT' ? toPolicyEntries(`the target ACCEPT of zone ${name}`, 'allow') : [],
     targetName: field('target:') ?? 'default',
     protocols: words('protocols'),
     invertsIcmpBlocks: field('icmp-block-inversion:') === 'yes',
+    forwardsWithin: field('forward:') === 'yes',
   };
 }
 
@@ -165,6 +170,7 @@ function parseRichRule(text: string, zone: string, portsOf: PortsOf): readonly R
       traffic: port === undefined || hasOtherCondition ? undefined : { ...port, from: source },
       isPlain: !isNarrowed && priority === 0 && from === source,
       isLimited: limit !== undefined,
+      hasOtherCondition,
       entries: matched.flatMap((traffic) => toEntries(label, action, { ...traffic, from }, isNarrowed)),
     },
   ];

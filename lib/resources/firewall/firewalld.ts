@@ -1,7 +1,7 @@
 // A rule that allows any source is a port of the zone. Every other one is a rich rule: firewalld.richlanguage(5).
 
 import { familyOf } from '../../core/ip.ts';
-import { admitsLogin, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
+import { admitsLogin, allTraffic, type Entry, includes, listDeciding, toEntries } from './effect.ts';
 import { type Edit, listConfigurations, toSteps } from './firewalld-edits.ts';
 import { emptyZone, type FirewalldState, type RichRule, verbs, type Zone } from './firewalld-zones.ts';
 import { type Plan, withoutLimit } from './plan.ts';
@@ -12,6 +12,7 @@ import {
   type LoginConnection,
   type PortRange,
   type Rule,
+  sourcesOf,
   type Traffic,
   toNetwork,
 } from './rule.ts';
@@ -99,11 +100,22 @@ function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
 
   const opensPort = action === 'allow' && rule.from === undefined;
   if (opensPort && covers(open, rule)) return removals;
+  if (action === 'allow' && rule.endsLimit !== true && admitsWithLimit(zone, rule)) return removals;
   const addition = opensPort
     ? openPort(open, rule, isActive)
     : { what: `add rule ${action}`, calls: [[`--add-rich-rule=${formatRichRule(rule, action)}`]] };
   const endsLimit = action === 'allow' && zone.rules.some((other) => limitsRate(other, rule));
   return [endsLimit ? { ...addition, what: `${addition.what} ${withoutLimit}` } : addition, ...removals];
+}
+
+/** Whether rich rules with a rate limit admit all of the rule's traffic. One for more sources makes the rule an exemption. */
+function admitsWithLimit({ rules }: Zone, rule: Rule): boolean {
+  const entries = rules.flatMap((each) =>
+    each.action === 'allow' && each.isLimited && !each.hasOtherCondition ? each.entries : [],
+  );
+  return sourcesOf(rule).every((from) =>
+    entries.some((entry) => entry.from === from && includes(entry, { ...rule, from })),
+  );
 }
 
 /** What exceeds the limit of a rich rule goes on to the other rules. One for fewer sources is an exemption. */

@@ -9,6 +9,13 @@ export const publishedPortsProbe: Script = sh`for program in iptables ip6tables;
   if "$program" -w -S DOCKER; then "$program" -w -t nat -S DOCKER | sed "s/^/$program /"; fi
 done 2>/dev/null | grep -e ' -j DNAT ' || :`;
 
+/** Prints `rules` if Docker has its rules, and `filtered` if something else may block the ports that it publishes. */
+export const dockerProbe: Script = sh`if iptables -w -S DOCKER >/dev/null 2>&1; then
+  echo rules
+  if iptables -w -S DOCKER-USER 2>/dev/null | grep '^-A ' | grep -qv -e ' -j RETURN$' ||
+    grep -qis '^StrictForwardPorts=yes' /etc/firewalld/firewalld.conf; then echo filtered; fi
+fi`;
+
 /** Prints what others have put in front of ufw's chains, and the rules of /etc/ufw/before.rules. */
 export const beforeUfwProbe: Script = sh`for program in iptables ip6tables; do
   { "$program" -w -S INPUT | sed '/ -j ufw6*-before-input$/,$d'
@@ -30,7 +37,9 @@ export const parseIptables = (output: string): readonly Entry[] =>
     const ports = option('--dports?') ?? '1:65535';
     const label = target === 'DNAT' ? `Docker's published port ${ports}` : `the ${program} rule \`${text}\``;
     const traffic = { protocol: option('-p') ?? 'any', from };
+    const isPublished = target === 'DNAT' && option('-d') === undefined;
     return ports
       .split(',')
-      .flatMap((range) => toEntries(label, action, { ...traffic, ...parsePortRange(range) }, true));
+      .flatMap((range) => toEntries(label, action, { ...traffic, ...parsePortRange(range) }, true))
+      .map((entry) => (isPublished ? { ...entry, origin: 'published' } : entry));
   });

@@ -9,6 +9,8 @@ export interface Step {
   readonly undo?: Script | undefined;
   /** See `Change`. */
   readonly isDetail?: boolean;
+  /** Set if it only puts into effect what was already configured, which is no reason to run handlers. */
+  readonly isRepair?: boolean;
 }
 
 /** Ends the change line of a step that opens a port which had a rate limit. */

@@ -1,63 +1,14 @@
-// The notes of `firewallEnabled`: what its change blocks, and what the next boot would change.
+// What `--check` says about the traffic that a change of `firewallEnabled` blocks.
 
 import type { AnyResource, Reader } from '../contract.ts';
-import { type Note, withId } from '../note-ids.ts';
+import { type Desired, findZone } from './desired-policy.ts';
 import { admitsLogin, allPorts, allTraffic, type Entry, listDeciding, toEntries } from './effect.ts';
 import { ruleOf } from './firewall-rule.ts';
-import { admitsIncoming, chooseTarget, forwardedBy, listUplinkEntries, zoneOf } from './firewalld-policy.ts';
-import type { FirewalldState } from './firewalld-zones.ts';
+import { admitsIncoming, listUplinkEntries, zoneOf } from './firewalld-policy.ts';
+import { checkForwarding, compareForwarding, describeForwarded } from './forwarding.ts';
 import { listenersProbe } from './listeners.ts';
-import { anywhere, describeLogin, type Forwarded, type Policy, type Traffic } from './rule.ts';
-import { type Firewall, type FirewallState, select } from './state.ts';
-
-export interface Desired extends Policy {
-  readonly id: string;
-  readonly firewall?: Firewall;
-  readonly zone?: string | undefined;
-}
-
-/** Returns undefined unless the resource manages an installed firewalld. */
-function findZone(state: FirewallState, desired: Desired): readonly [FirewalldState, string] | undefined {
-  const { firewalld } = state;
-  if (select(state, desired.firewall) !== 'firewalld' || firewalld === undefined) return undefined;
-  return [firewalld, desired.zone ?? firewalld.defaultZone];
-}
-
-/** Returns the policy for forwarded traffic that applies now, and the one that the resource leaves for the next boot. */
-function compareForwarding(state: FirewallState, desired: Desired): Readonly<Record<'now' | 'later', Forwarded>> {
-  const [firewalld, zone = ''] = findZone(state, desired) ?? [];
-  if (firewalld !== undefined) {
-    const now = firewalld.isActive ? forwardedBy(zoneOf(firewalld, 'runtime', zone).targetName) : 'allow';
-    return { now, later: forwardedBy(chooseTarget(firewalld, zone, desired)) };
-  }
-
-  const { forwarded = 'deny', loadedForwarded } = state.ufwPolicies ?? {};
-  const now = loadedForwarded ?? (state.ufw?.isActive === true ? forwarded : 'allow');
-  return { now, later: desired.forwarded ?? forwarded };
-}
-
-/** Returns undefined for a host that forwards nothing. */
-function describeForwarded({ forwarding = [] }: FirewallState): string | undefined {
-  if (forwarding.length === 0) return undefined;
-  const more = forwarding.length > 4 ? ` and ${forwarding.length - 4} more` : '';
-  return `the traffic that this host forwards (${forwarding.slice(0, 4).join(', ')}${more})`;
-}
-
-/** Says what a change does with forwarded traffic, unless the author has declared that. */
-export function noteForwarding(host: Reader, state: FirewallState, desired: Desired): void {
-  const traffic = describeForwarded(state);
-  if (traffic === undefined || desired.forwarded !== undefined) return;
-  const note = (text: string): void => host.note?.(text, 'firewall-forwarding');
-
-  const { now, later } = compareForwarding(state, desired);
-  const isRunningFirewalld = findZone(state, desired)?.[0].isActive === true;
-  if (now === 'allow' && later === 'deny')
-    note(`the firewall will block ${traffic}, unless a rule admits it; set forwarded: 'allow' to keep it, or 'deny'`);
-  else if (isRunningFirewalld && (now === 'allow') !== (desired.incoming === 'allow'))
-    note(
-      `\`incoming\` does not apply to ${traffic}, whose policy stays ${now}; set forwarded: '${now}' to confirm that`,
-    );
-}
+import { anywhere, describeLogin, type Traffic } from './rule.ts';
+import type { FirewallState } from './state.ts';
 
 /** For `--check`. The host shows none of the `earlier` changes of a dry run, so their rules are added to its own. */
 export async function predictCuts(
@@ -81,7 +32,8 @@ export async function predictCuts(
     );
   }
 
-  noteForwarding(host, state, desired);
+  const editsSettings = earlier.some(({ evidence }) => evidence?.paths.some((path) => /ufw|firewalld/.test(path)));
+  checkForwarding(host, state, desired, !editsSettings);
 
   const { now } = compareForwarding(state, desired);
   const forwarded = now === 'allow' && desired.forwarded === 'deny' ? describeForwarded(state) : undefined;
@@ -133,29 +85,4 @@ function listEntriesAfter(state: FirewallState, desired: Desired): readonly Entr
     ...(state.ufw?.rules ?? []).flatMap(({ entries }) => entries),
     ...toEntries('', desired.incoming, allTraffic),
   ];
-}
-
-/** For a host that needs no change. */
-export function listBootDifferences(state: FirewallState, desired: Desired): readonly Note[] {
-  const isUfw = findZone(state, desired) === undefined;
-  const reload = `run \`${isUfw ? 'ufw reload' : 'firewall-cmd --reload'}\` to apply that now`;
-  const describe = (traffic: string, now: string, later: string): string =>
-    `the policy for ${traffic} is ${now} now, but ${later} after a reload or a reboot`;
-
-  const traffic = describeForwarded(state);
-  const { now, later } = compareForwarding(state, desired);
-  const { loadedIncoming = desired.incoming, isUnitInactive = false } = (isUfw ? state.ufwPolicies : undefined) ?? {};
-  const texts = [
-    traffic !== undefined &&
-      now !== later &&
-      `${describe(traffic, now, later)}; set forwarded: '${now}' to keep it, or ${reload}`,
-    loadedIncoming !== desired.incoming &&
-      `${describe('incoming traffic', loadedIncoming, desired.incoming)}; ${reload}`,
-    isUnitInactive &&
-      'ufw.service is inactive until a reboot, so no handler restarts it; run `systemctl start ufw` once',
-  ];
-  return withId(
-    'firewall-differs-at-boot',
-    texts.filter((text) => text !== false),
-  );
 }

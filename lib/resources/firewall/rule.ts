@@ -30,6 +30,8 @@ export interface Rule extends Traffic {
   readonly action: Action | undefined;
   /** Set if it allows with a rate limit. */
   readonly isLimited?: boolean;
+  /** Set if it allows, and ends a rate limit that the host has. Otherwise that stays. */
+  readonly endsLimit?: boolean;
   readonly zone: string | undefined;
 }
 
@@ -55,6 +57,11 @@ export function parsePortRange(text: string): PortRange {
 
 export const formatPortRange = ({ first, last }: PortRange, separator = '-'): string =>
   first === last ? `${first}` : `${first}${separator}${last}`;
+
+export const formatPort = (traffic: Traffic): string => `${formatPortRange(traffic)}/${traffic.protocol}`;
+
+export const formatRuleId = (rule: Omit<Rule, 'action'>): string =>
+  `${formatPort(rule)}${rule.from === undefined ? '' : ` from ${rule.from}`}${rule.zone === undefined ? '' : ` in ${rule.zone}`}`;
 
 const hasPort = ({ first, last }: PortRange, port: number): boolean => first <= port && port <= last;
 

@@ -6,12 +6,12 @@ import { sections } from '../../script/sections.ts';
 import { sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
 import type { Probe } from '../contract.ts';
-import { type Note, notesFrom } from '../note-ids.ts';
+import { notesFrom, type Remark } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import type { Entry } from './effect.ts';
 import { type FirewalldState, firewalldProbe, parseFirewalld } from './firewalld-zones.ts';
-import { parseIptables, publishedPortsProbe } from './iptables.ts';
+import { dockerProbe, parseIptables, publishedPortsProbe } from './iptables.ts';
 import { firewalldIsStarted } from './programs.ts';
 import { type LoginConnection, parseLoginConnection } from './rule.ts';
 import { parseUfw, type UfwState, ufwProbe } from './ufw.ts';
@@ -33,6 +33,10 @@ export interface FirewallState {
   readonly conflicts?: readonly string[];
   /** The interfaces whose traffic the host forwards. */
   readonly forwarding?: readonly string[];
+  /** The output of `ip -o link show up`. */
+  readonly links?: readonly string[];
+  /** Missing unless Docker has its rules. `isFiltered` is set if other rules may block the ports that it publishes. */
+  readonly docker?: { readonly isFiltered: boolean } | undefined;
   readonly ufwPolicies?: UfwPolicies;
   /** Undefined if it is not installed. */
   readonly ufw: UfwState | undefined;
@@ -47,6 +51,8 @@ const forwardingProbe = sh`grep -lsx 1 /proc/sys/net/ipv[46]/conf/*/forwarding |
 if grep -qsx 1 /proc/sys/net/bridge/bridge-nf-call-iptables; then
   ip -o link show type bridge 2>/dev/null | cut -d ' ' -f 2 | tr -d :
 fi`;
+
+const linksProbe = sh`ip -o link show up 2>/dev/null || :`;
 
 const ruleSections = {
   login: sh`[ "$(id -u)" = 0 ] || exit 0
@@ -73,7 +79,13 @@ const key = sections('firewall', ruleSections, () => undefined).script.text.repl
 
 const firewallSections = sections(
   'firewall',
-  { ...ruleSections, forwarding: forwardingProbe, ufwPolicies: ufwPoliciesProbe },
+  {
+    ...ruleSections,
+    forwarding: forwardingProbe,
+    links: linksProbe,
+    docker: dockerProbe,
+    ufwPolicies: ufwPoliciesProbe,
+  },
   (output): FirewallState => ({
     isReadable: output('login') !== '',
     login: parseLoginConnection(output('login')),
@@ -84,6 +96,8 @@ const firewallSections = sections(
     forwarding: [...new Set(nonEmptyLines(output('forwarding')))].filter(
       (name) => !['all', 'default', 'lo'].includes(name),
     ),
+    links: nonEmptyLines(output('links')),
+    docker: output('docker') === '' ? undefined : { isFiltered: output('docker').includes('filtered') },
     ufwPolicies: parseUfwPolicies(output('ufwPolicies')),
     ufw: parseUfw(output('ufw')),
     firewalld: parseFirewalld(output('firewalld')),
@@ -96,10 +110,12 @@ const sharedScript = batchable<object>(
   (probes) => ({ script: firewallSections.script, answers: (output) => probes.map(() => output) }),
 );
 
-export const firewallProbe = (listNotes: (state: FirewallState) => readonly Note[] = () => []): Probe<FirewallState> =>
+export const firewallProbe = (
+  listRemarks: (state: FirewallState) => readonly Remark[] = () => [],
+): Probe<FirewallState> =>
   withQuery(
     { kind: 'firewall' },
-    { script: sharedScript({}), key, parse: firewallSections.parse, ...notesFrom(listNotes) },
+    { script: sharedScript({}), key, parse: firewallSections.parse, ...notesFrom(listRemarks) },
   );
 
 /** @throws BadInput */

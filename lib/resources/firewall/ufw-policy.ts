@@ -74,9 +74,12 @@ export function listUfwSteps(ufw: Settings, policies: UfwPolicies | undefined, p
     what: 'turn on ufw',
     script: ufw.isActive ? sh`ufw --force enable && ufw reload` : sh`ufw --force enable`,
   };
-  return [
+  const steps = [
     ...forwarding,
     ...(ufw.incoming === incoming ? [] : [setPolicy]),
     ...(ufw.isActive && ufw.isEnabled ? [] : [turnOn]),
   ];
+
+  const load = { what: `load default policy ${incoming}`, script: sh`ufw reload`, isRepair: true };
+  return steps.length === 0 && (policies?.loadedIncoming ?? incoming) !== incoming ? [load] : steps;
 }

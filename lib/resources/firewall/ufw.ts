@@ -5,12 +5,12 @@ import { type Script, sh } from '../../script/sh.ts';
 import {
   admitsLogin,
   allPorts,
-  allTraffic,
   covers,
   type Entry,
   listDeciding,
   listExceptions,
   toEntries,
+  toPolicyEntries,
 } from './effect.ts';
 import { beforeUfwProbe, parseIptables } from './iptables.ts';
 import { type Plan, type Step, withoutLimit } from './plan.ts';
@@ -66,6 +66,8 @@ export interface UfwState {
   /** In the order in which they apply. */
   readonly rules: readonly UfwRule[];
   readonly policy: readonly Entry[];
+  /** Whether a rule of `ufw route` admits forwarded traffic. */
+  readonly hasRoutes: boolean;
 }
 
 export function parseUfw(output: string): UfwState | undefined {
@@ -78,11 +80,12 @@ export function parseUfw(output: string): UfwState | undefined {
     isEnabled: /^ENABLED=["']?yes/im.test(output),
     incoming,
     hasIpv6: /^IPV6=["']?yes/im.test(output) && !/^no IPv6$/m.test(output),
+    hasRoutes: /^### tuple ### route:(?:allow|limit)/m.test(output),
     before: parseIptables(output),
     rules: tuples.flatMap(([, tuple = '', hex = ''], i) =>
       parseTuple(tuple, Buffer.from(hex, 'hex').toString(), positions[i]),
     ),
-    policy: incoming === 'allow' ? toEntries("ufw's default policy", 'allow', allTraffic) : [],
+    policy: incoming === 'allow' ? toPolicyEntries("ufw's default policy", 'allow') : [],
   };
 }
 
@@ -136,8 +139,12 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
 
   const others = [...entriesOf(state.rules.filter((other) => !isOurs(other))), ...state.policy];
   const removesAccess = rule.action === undefined && found.some(({ action }) => toAction(action) === 'allow');
+  const keepsLimit =
+    rule.action === 'allow' && rule.endsLimit !== true && found.some(({ action }) => action === 'limit');
   const isComplete = sources.every((from) =>
-    found.some((other) => other.from === from && other.action === actionOf(rule)),
+    found.some(
+      ({ from: own, action }) => own === from && (action === actionOf(rule) || (keepsLimit && action === 'limit')),
+    ),
   );
 
   const isAbove = (other: UfwRule, i: number): boolean =>
@@ -145,7 +152,12 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
   const above = state.rules.filter((other, i) => isAbove(other, i) && isFiltered(other.from));
 
   return {
-    steps: listSteps(rule, found, isComplete, listMoves(rule, sources, above, found)),
+    steps: listSteps(
+      keepsLimit ? { ...rule, isLimited: true } : rule,
+      found,
+      isComplete,
+      listMoves(rule, sources, above, found),
+    ),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
     entries: [...state.before, ...entriesOf(state.rules), ...state.policy.filter(({ from }) => isFiltered(from))],
     notes: sources.every(isFiltered) ? [] : ['ufw does not filter IPv6 on this host; see IPV6 in /etc/default/ufw'],

@@ -17,7 +17,8 @@ import { absent } from '../files/absent.ts';
 import { pathProbe } from '../files/path-probe.ts';
 import { baseName, parentDir } from '../files/paths.ts';
 import { findingsAfter, findingsOf, withFindings } from '../findings.ts';
-import { appliesToLogin, parsePortRange } from '../firewall/rule.ts';
+import { findWiderRuleFault, toRecordedRule } from '../firewall/leftover-rule.ts';
+import { appliesToLogin } from '../firewall/rule.ts';
 import { type FirewallState, select as selectFirewall } from '../firewall/state.ts';
 import { withQuery } from '../query.ts';
 import { ansibleJobAbsent } from '../schedule/ansible-job.ts';
@@ -229,10 +230,11 @@ export function judgeFirewallRule(state: FirewallState, own: Details, declared: 
   }: Details): string => [port, from, firewall, firewall === 'ufw' ? '' : zone].join(' ');
   if (detailsOfType('firewallRule', declared).some((other) => locate(other) === locate(own))) return gone;
 
-  const { port = '', from } = own;
-  const [range = '', protocol = ''] = port.split('/');
-  const isForLogin = state.login && appliesToLogin({ ...parsePortRange(range), protocol, from }, state.login);
-  return present(isForLogin ? 'it applies to the SSH connection of this run' : undefined);
+  const isForLogin = state.login && appliesToLogin(toRecordedRule(own), state.login);
+  return {
+    ...present(isForLogin ? 'it applies to the SSH connection of this run' : undefined),
+    ...omitUndefined({ fault: findWiderRuleFault(state, own, detailsOfType('firewallRule', declared)) }),
+  };
 }
 
 /** A file system that does not answer counts as one with files. */

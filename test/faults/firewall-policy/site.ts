@@ -22,7 +22,7 @@ const failing = waitFor('a check', { until: sh`false`, seconds: 0, fix: 'none' }
 const changes = {
   undeclared: [firewallRule('22/tcp'), firewallEnabled()],
   allow: [firewallRule('22/tcp'), firewallEnabled({ forwarded: 'allow' })],
-  failing: [firewallRule('22/tcp'), withRollback(firewallEnabled(), failing)],
+  failing: [firewallRule('22/tcp'), withRollback(firewallEnabled({ forwarded: 'deny' }), failing)],
   lockout: withRollback(dropLogin, service('ufw', { restartOn: [dropLogin] }), loginCheck({ seconds: 10 })),
 };
 const [, resources] = Object.entries(changes).find(([name]) => name === process.env['FIREWALL_CHANGE']) ?? [];

@@ -41,9 +41,9 @@ export const firewallWalks: Walks = {
     declare: (options) => k.firewallRule('8000/tcp', options),
     options: {
       action: [{ to: 'deny' }, { with: { action: 'deny' }, to: 'reject' }],
-      limit: { to: true },
+      limit: { with: { limit: false }, to: true },
       firewall: withoutEffect(undefined),
-      from: { to: client, both: { note: /undeclared.*8000/ } },
+      from: { to: client, forward: { fault: /firewall-wider-rule/ }, back: { note: /undeclared.*8000/ } },
       zone: withoutEffect('work'),
     },
   },

@@ -32,11 +32,11 @@ export const systemWalks: Walks = {
     options: {
       '(1)': [
         { to: [`no-pty ${keyA}`] },
-        { to: [keyA, publicKey('C')], back: { note: /undeclared.*SHA256/ } },
+        { to: [keyA, publicKey('C')], back: { fault: /undeclared-key/ } },
         { with: { exclusive: true }, to: [keyB] },
       ],
       exclusive: { to: true, back: notRestored },
-      path: { to: '/srv/keys', both: { note: /undeclared.*SHA256/ } },
+      path: { to: '/srv/keys', both: { fault: /undeclared-key/ } },
     },
   },
   authorizedKeysAbsent: {

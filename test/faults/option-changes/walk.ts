@@ -9,6 +9,8 @@ export type Difference =
   | { readonly note: RegExp }
   /** The run fails with this message, and leaves the host as it was. */
   | { readonly error: RegExp }
+  /** The run makes its changes, and then fails with this message. */
+  | { readonly fault: RegExp }
   /** The manual says so. Each line of the snapshots that differs matches `only`. */
   | { readonly only: RegExp; readonly because: string };
 

@@ -50,7 +50,14 @@ test.each<[Outputs, FirewallEnabledOptions, string[]]>([
     { incoming: 'reject' },
     ['set default policy reject (permanent)', 'remove default rule deny (runtime)'],
   ],
-  [{ ...ufw('active\nENABLED=yes'), ...inactiveUnit }, {}, []],
+  [{ ...ufw('active\nENABLED=yes'), ...inactiveUnit }, {}, ['start ufw.service']],
+  [{ ...ufw('active\nENABLED=yes'), ufwPolicies: '-P INPUT ACCEPT\n' }, {}, ['load default policy deny']],
+  [running('  forward: yes'), { incoming: 'reject' }, []],
+  [
+    running('  forward: yes'),
+    { incoming: 'reject', forwarded: 'deny' },
+    ['stop forwarding between the interfaces (permanent)', 'stop forwarding between the interfaces (runtime)'],
+  ],
   [{ ...ufw('inactive'), ...inactiveUnit }, {}, ['turn on ufw', 'start ufw.service']],
   [{ ...ufw('inactive'), ufwPolicies: 'LoadState=not-found\nActiveState=inactive\n' }, {}, ['turn on ufw']],
   [
@@ -105,12 +112,51 @@ test.each<[string, Outputs, FirewallEnabledOptions, AnyResource[], boolean]>([
 });
 
 const router = { login: '\n', forwarding: 'all\neth0\nwg0\n' };
+const link = (name: string, rest = '') => `2: ${name}: <BROADCAST,UP> mtu 1500 ${rest}state UP\n`;
+const dockerHost = {
+  forwarding: 'eth0\ndocker0\nveth12ab34c\n',
+  links: link('eth0') + link('docker0') + link('veth12ab34c@if4', 'master docker0 '),
+  docker: 'rules\n',
+};
+
+test.each<[string, Outputs]>([
+  ['an inactive ufw', ufw('inactive')],
+  ['a firewall that is not installed yet', {}],
+  ['a stopped firewalld', stopped()],
+  ['Docker without its rules', { ...ufw('inactive'), ...dockerHost, docker: '' }],
+  [
+    'a bridge for VMs',
+    {
+      ...ufw('inactive'),
+      forwarding: 'br0\n',
+      links: link('br0') + link('eth0', 'master br0 ') + link('vnet0', 'master br0 '),
+    },
+  ],
+])('--check refuses to cut a router, with %s', async (_, outputs) => {
+  const explain = (earlier: AnyResource[]) =>
+    firewallEnabled()[0].explain?.(stubHost({ ...router, ...outputs }), [], { check: true, earlier });
+  await expect(explain([])).rejects.toThrow('[firewall-forwarding]');
+  expect(await explain([file('/etc/default/ufw', { content: '' })])).toEqual([]);
+});
+
 const dockerPolicies = '-P FORWARD DROP\n';
 
 test.each<[string, Outputs, FirewallEnabledOptions, string[]]>([
-  ['an inactive ufw', ufw('inactive'), {}, ['firewall-forwarding']],
-  ['a firewall that is not installed yet', {}, {}, ['firewall-forwarding']],
-  ['a stopped firewalld', stopped(), {}, ['firewall-forwarding']],
+  ['only Docker', { ...ufw('inactive'), ...dockerHost }, {}, ['firewall-forwarding']],
+  ['a VPN that is down', { ...ufw('inactive'), links: link('eth0') }, {}, ['firewall-forwarding']],
+  [
+    'a rule of ufw route',
+    ufw('inactive\n### tuple ### route:allow any any 0.0.0.0/0 any 0.0.0.0/0 in_wg0'),
+    {},
+    ['firewall-forwarding'],
+  ],
+  ['a zone that forwards between its interfaces', stopped('  forward: yes\n  interfaces: eth0 wg0'), {}, []],
+  [
+    'the end of that',
+    running('  forward: yes\n  interfaces: eth0 wg0'),
+    { forwarded: 'deny' },
+    ['firewall-blocks-traffic'],
+  ],
   ['a running firewalld that goes on forwarding', running('  target: ACCEPT'), {}, ['firewall-forwarding']],
   ['a running firewalld that goes on blocking', running(''), { incoming: 'allow' }, ['firewall-forwarding']],
   ['a policy that the author keeps', stopped(), { forwarded: 'allow' }, []],
@@ -130,13 +176,31 @@ test.each<[string, Outputs, FirewallEnabledOptions, string[]]>([
 test.each<[Outputs, string[]]>([
   [{ ufwPolicies: '-P INPUT DROP\n-P FORWARD DROP\n-A ufw-skip-to-policy-input -j DROP\n' }, []],
   [{ ufwPolicies: `DEFAULT_FORWARD_POLICY=ACCEPT\n${dockerPolicies}-A ufw-skip-to-policy-forward -j ACCEPT\n` }, []],
-  [{ ufwPolicies: '-P INPUT ACCEPT\n' }, ['incoming traffic is allow now, but deny after']],
   [{ ufwPolicies: '-P FORWARD ACCEPT\n' }, ['forwards (eth0, wg0) is allow now, but deny after']],
-  [inactiveUnit, ['ufw.service is inactive until a reboot']],
-])('a converged ufw with %j has the notes %j', (outputs, expected) => {
+])('a converged ufw with %j has the faults %j', (outputs, expected) => {
   const [{ probe }] = firewallEnabled();
   const state = probe.parse(outputOf({ ...router, ...ufw('active\nENABLED=yes'), ...outputs }));
-  expect(probe.notes?.(state)).toEqual(expected.map((text) => expect.stringContaining(text)));
+  expect(probe.notes?.(state)).toEqual([]);
+  expect(probe.faults?.(state).map(({ message }) => message)).toEqual(
+    expected.map((text) => expect.stringContaining(text)),
+  );
+});
+
+test.each<[Outputs, boolean]>([
+  [{ ...ufw('active\nENABLED=yes'), ...inactiveUnit }, false],
+  [{ ...ufw('active\nENABLED=yes'), ufwPolicies: '-P INPUT ACCEPT\n' }, false],
+  [{ ...ufw('inactive'), ...inactiveUnit }, true],
+])('the change for %j notifies handlers: %s', (outputs, notifies) => {
+  const [{ probe }] = firewallEnabled();
+  expect(probe.notifies?.(probe.parse(outputOf(outputs)), noPriorChanges)).toBe(notifies);
+});
+
+test('a described host gets no fault from a rule that blocks before the firewall is turned on', async () => {
+  const { notes } = await described('ufw').run(
+    inTurn(firewallRule('80/tcp', { action: 'deny' }), firewallEnabled()),
+    'web1',
+  );
+  expect(notes).toEqual([]);
 });
 
 test('firewalld is not started if that would stop nftables.service', async () => {

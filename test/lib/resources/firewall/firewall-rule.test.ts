@@ -100,7 +100,6 @@ const tuple = (action: string, from = '0.0.0.0/0') => `${action} tcp 80 0.0.0.0/
 
 test.each([
   ['a rule for fewer sources', absent, ufw(tuple('allow', '10.0.0.5')), undefined],
-  ['an application', absent, ufw('allow tcp 80 0.0.0.0/0 any 0.0.0.0/0 My%20Shop - in'), "to any app 'My Shop'`"],
   ['a default that accepts', absent, { ufw: 'active\nDEFAULT_INPUT_POLICY="ACCEPT"\n' }, 'default policy still'],
   ['a block of one source', allow, ufw(tuple('deny', '10.0.0.5'), tuple('allow')), undefined],
   [
@@ -111,15 +110,11 @@ test.each([
   ],
   ['an exception for an interface', deny, ufw(vpn, tuple('deny')), 'on wg0 from any to any` comes first'],
   ['an exception for a source', deny, ufw(tuple('allow', '10.0.0.5'), tuple('deny')), 'comes first, and admits'],
-  ['an exception below a wide rule', deny, ufw(vpn.replace('_wg0', ''), vpn, tuple('deny')), 'comes first'],
   ['a closed exception', deny, ufw(tuple('deny'), vpn), 'overrides the ufw rule `allow in on wg0'],
   ['a later block', allow, ufw(tuple('allow'), tuple('deny', '10.0.0.5')), undefined],
   ['a rule without effect', deny, ufw(tuple('deny'), tuple('allow', '10.0.0.5')), 'overrides the ufw rule'],
   ['no IPv6', firewallRule('80/tcp', { from: '::/0' }), ufw('allow tcp 80 ::/0 any ::/0 in'), 'not filter IPv6'],
-  ['an included service', absent, running('public\n  services: all'), 'the service all of zone public'],
   ['a replaced service', firewallRuleAbsent('81/tcp'), running('public\n  services: shop'), undefined],
-  ['a rich rule with a service', absent, running('public\n  rule service name="shop" accept'), 'the rich rule'],
-  ['a whole protocol', absent, running('public\n  protocols: tcp'), 'the protocol tcp'],
   [
     'a rule with a priority',
     deny,
@@ -137,7 +132,65 @@ test.each([
 ])('the note about %s', (_, resource, outputs, note) => {
   const state = stateOf(resource, outputs);
   expect(resource.diff(state, noPriorChanges)).toEqual([]);
+  expect(resource.probe.faults?.(state)).toEqual([]);
   expect(resource.probe.notes?.(state)).toEqual([note ?? []].flat().map((text) => expect.stringContaining(text)));
+});
+
+const published = (condition = '') => ({
+  published: `iptables -A DOCKER ${condition}! -i docker0 -p tcp -m tcp --dport 80 -j DNAT --to-destination 172.17.0.2:80\n`,
+  docker: 'rules\n',
+});
+const inactive = (...tuples: string[]) => ({ ufw: `in${ufw(...tuples).ufw}` });
+const limited = firewallRule('80/tcp', { limit: true });
+const range = (action: string) => tuple(action).replace('80', '70:90');
+
+test.each([
+  ['a range', absent, ufw(range('allow')), 'port 70:90 proto tcp` still admits'],
+  ['an application', absent, ufw('allow tcp 80 0.0.0.0/0 any 0.0.0.0/0 My%20Shop - in'), "to any app 'My Shop'`"],
+  ['an included service', absent, running('public\n  services: all'), 'the service all of zone public'],
+  ['a rich rule with a service', absent, running('public\n  rule service name="shop" accept'), 'the rich rule'],
+  ['a whole protocol', absent, running('public\n  protocols: tcp'), 'the protocol tcp'],
+  ['an exception below a wide rule', deny, ufw(vpn.replace('_wg0', ''), vpn, tuple('deny')), 'comes first'],
+  ['a block of a range', allow, ufw(range('deny'), tuple('allow')), 'comes first, and drops'],
+  ['a range before a limit', limited, ufw(range('allow'), tuple('limit')), 'without a rate limit'],
+  ['a published port', deny, { ...ufw(tuple('deny')), ...published() }, "Docker's published port 80"],
+  ['a block while ufw is off', deny, inactive(tuple('deny')), 'ufw is not active'],
+  ['a limit while ufw is off', limited, inactive(tuple('limit')), 'ufw is not active'],
+])('the fault about %s', (_, resource, outputs, text) => {
+  const state = stateOf(resource, outputs);
+  expect([resource.diff(state, noPriorChanges), resource.probe.notes?.(state)]).toEqual([[], []]);
+  expect(resource.probe.faults?.(state)).toMatchObject([{ message: expect.stringContaining(text) }]);
+});
+
+test.each([
+  ['an allowing rule while ufw is off', allow, inactive(tuple('allow'))],
+  ['the end of a ban', firewallRuleAbsent('80/tcp', { from: '10.0.0.6' }), ufw(tuple('allow'))],
+  ['another way to block', deny, ufw(range('reject'), tuple('deny'))],
+  ['a port that is published on one address', deny, { ...ufw(tuple('deny')), ...published('-d 10.8.0.1/32 ') }],
+  ['a published port with a filter', deny, { ...ufw(tuple('deny')), ...published(), docker: 'rules\nfiltered\n' }],
+  ['a published port without a rule', absent, { ...ufw(), ...published() }],
+])('%s is only a note', (_, resource, outputs) => {
+  const state = stateOf(resource, outputs);
+  expect([resource.probe.faults?.(state), resource.probe.notes?.(state).length]).toEqual([[], 1]);
+});
+
+test.each([
+  [firewallRule('70-90/tcp'), true],
+  [firewallRuleAbsent('70-90/tcp'), false],
+  [firewallRule('70-90/tcp', { from: '10.0.0.5' }), false],
+])('a range that keeps a port open is intended only if the run declares it: %#', ({ manages }, isIntended) => {
+  const [found] = absent.probe.faults?.(stateOf(absent, ufw(range('allow')))) ?? [];
+  expect(found?.isIntended?.({ has: () => false, valueOf: (setting) => manages?.[setting] })).toBe(isIntended);
+});
+
+test.each([
+  [undefined, []],
+  [true, []],
+  [false, ['replace ufw rule limit with allow, without its rate limit']],
+])("with limit: %s, ufw's rate limit gets the changes %j", (limit, expected) => {
+  const resource = firewallRule('80/tcp', { limit });
+  const changes = resource.diff(stateOf(resource, ufw(tuple('limit'))), noPriorChanges);
+  expect(changes.map(({ path }) => path)).toEqual(expected);
 });
 
 test.each([
@@ -223,9 +276,27 @@ test.each<[string, FirewallRuleOptions, Record<string, string>]>([
 ])('the former rule is %s after it has gained %j', (state, options, outputs) => {
   const output = Buffer.from(formatSections({ login: `${connection}\n`, ...outputs }));
   const declared = subjectsOf(firewallRule('2222/tcp', options));
-  expect(
-    subjectsOf(firewallRule('2222/tcp')).map((subject) => presenceProbe(subject, declared)?.parse(output)),
-  ).toEqual([{ state, ...(state === 'present' && { caution: 'it applies to the SSH connection of this run' }) }]);
+  const [{ fault, ...presence }] = subjectsOf(firewallRule('2222/tcp')).map((subject) =>
+    presenceProbe(subject, declared)?.parse(output),
+  );
+  expect(presence).toEqual({
+    state,
+    ...(state === 'present' && { caution: 'it applies to the SSH connection of this run' }),
+  });
+  expect(fault?.id).toBe(state === 'present' && options.from ? 'firewall-wider-rule' : undefined);
+});
+
+test.each([
+  ['a wider network', { from: '10.0.0.0/8' }, ufw(office.replace('/24', '/8'), office), true],
+  ['another network', { from: '10.1.0.0/24' }, ufw(office.replace('10.0', '10.1'), office), false],
+  ['a rule that blocks', {}, ufw(office, anyone.replace('allow', 'deny')), false],
+  ['a rule beside a ban', {}, ufw(office.replace('allow', 'deny'), anyone), false],
+  ['a rule of an inactive ufw', {}, inactive(anyone, office), false],
+])('whether a leftover for %s is a fault', (_, options, outputs, isFault) => {
+  const declared = subjectsOf(firewallRule('2222/tcp', { from: '10.0.0.0/24' }));
+  const [subject] = subjectsOf(firewallRule('2222/tcp', options));
+  const presence = presenceProbe(subject, declared)?.parse(Buffer.from(formatSections({ login: '\n', ...outputs })));
+  expect([presence?.state, presence?.fault !== undefined]).toEqual(['present', isFault]);
 });
 
 test.each([
@@ -260,8 +331,8 @@ test('firewalld refuses a rate limit', () => {
 });
 
 test.each([
-  ['rule service name="ssh" accept limit value="3/m"', {}, true],
-  ['rule port port="22" protocol="tcp" accept limit value="3/m"', {}, true],
+  ['rule service name="ssh" accept limit value="3/m"', { limit: false }, true],
+  ['rule port port="22" protocol="tcp" accept limit value="3/m"', { limit: false }, true],
   ['rule port port="22" protocol="tcp" accept limit value="3/m"', { from: '10.0.0.5' }, false],
   ['rule port port="23" protocol="tcp" accept limit value="3/m"', {}, false],
   ['rule service name="ssh" log limit value="3/m" accept', {}, false],
@@ -269,4 +340,13 @@ test.each([
   const resource = firewallRule('22/tcp', options);
   const changes = resource.diff(stateOf(resource, firewalld(text)), noPriorChanges);
   expect(changes.map(({ path }) => path.includes('without its rate limit'))).toEqual([endsLimit]);
+});
+
+test("without `limit`, firewalld's rate limit stays, or the rule is refused", async () => {
+  const outputs = firewalld('rule service name="ssh" accept limit value="3/m"');
+  const explain = (resource: typeof deny) =>
+    resource.explain?.(writerTo([]), resource.diff(stateOf(resource, outputs), noPriorChanges));
+  expect(await explain(firewallRule('22/tcp'))).toEqual([]);
+  await expect(explain(firewallRule('20-30/tcp'))).rejects.toThrow('[firewall-limit-removed]');
+  expect(await explain(firewallRule('20-30/tcp', { limit: false }))).toHaveLength(1);
 });

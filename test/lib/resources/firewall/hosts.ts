@@ -1,5 +1,6 @@
 import { onTestFinished } from 'vitest';
 import type { AnyResource } from '../../../../lib/resources/contract.ts';
+import { remarksOf } from '../../../../lib/resources/note-ids.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import type { Machine } from '../machine.ts';
 import { machineWithOwnNetwork } from '../own-network.ts';
@@ -66,5 +67,6 @@ print(*[port for port, s in zip(sys.argv[3:], sockets) if s.getsockopt(socket.SO
 export const reachable = (host: Machine, source: string, ports: readonly number[], to = server): Promise<string> =>
   host.sh(sh`nsenter --net=/run/netns/outside python3 -c ${connect} ${source} ${to} ${ports}`);
 
+/** Returns the texts of the probe's notes, and then those of its faults. */
 export const notesOf = async (host: Machine, { probe }: AnyResource): Promise<readonly string[]> =>
-  probe.notes?.(await host.read(probe)) ?? [];
+  remarksOf(probe, await host.read(probe)).map((remark) => ('text' in remark ? remark.text : remark.message));

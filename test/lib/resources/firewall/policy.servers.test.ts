@@ -36,18 +36,21 @@ const listen = `import os, socket, time
 sockets = [socket.create_server(address) for address in [('', 22), ('', 9000), ('', 9001), ('127.0.0.1', 9002)]]
 if os.fork() == 0: time.sleep(60)`;
 
-test('ufw names the traffic that it blocks, and keeps forwarded traffic if the author says so', async () => {
+test('ufw names the traffic that it blocks, and blocks forwarded traffic only if the author says so', async () => {
   const host = await ufwOnlyMachine();
   await host.sh(sh`ufw disable; ${routeForGuest}`);
   expect(await observe(host)).toEqual({ host: '22 8000', guest: '80' });
 
   await host.sh(sh`python3 -c ${listen} >/dev/null 2>&1`);
-  const predicted = await run(host, [firewallRule('9001/tcp'), firewallEnabled()], true);
+  const predicted = await run(host, [firewallRule('9001/tcp'), firewallEnabled({ forwarded: 'allow' })], true);
   await host.sh(sh`kill $(ss -Hlntp sport 9000 | sed 's/.*pid=\([0-9]*\).*/\1/')`);
-  const warning = 'will block the traffic that this host forwards (eth0, guest0)';
-  expect(predicted).toEqual([...containing(warning), expect.stringMatching(/would block 9000\/tcp \(python3\)$/)]);
+  expect(predicted).toEqual([expect.stringMatching(/would block 9000\/tcp \(python3\)$/)]);
 
-  expect(await run(host, firewallEnabled())).toEqual(containing(warning));
+  const refusal = containing('would block the traffic that this host forwards (eth0, guest0)');
+  for (const check of [true, false]) expect(await run(host, firewallEnabled(), check)).toEqual(refusal);
+  expect(await observe(host)).toEqual({ host: '22 8000', guest: '80' });
+
+  expect(await run(host, firewallEnabled({ forwarded: 'deny' }))).toEqual([]);
   expect(await observe(host)).toEqual({ host: '22', guest: '' });
 
   expect(await run(host, firewallEnabled({ forwarded: 'allow' }))).toEqual([]);
@@ -63,6 +66,26 @@ test('ufw gets its new policy at once if it is active, but not enabled', async (
   expect(await reachable(host, client, [22, 8000])).toBe('22 8000');
 });
 
+test('ufw gets the policy of its settings again', async () => {
+  const host = await ufwOnlyMachine();
+  await host.sh(sh`iptables -P INPUT ACCEPT`);
+  expect(await reachable(host, client, [22, 8000])).toBe('22 8000');
+  expect(await run(host, firewallEnabled())).toEqual([]);
+  expect(await reachable(host, client, [22, 8000])).toBe('22');
+});
+
+test("forwarded: 'deny' ends the forwarding within a zone of firewalld", async () => {
+  const host = await firewalldMachine();
+  await host.sh(sh`${routeForGuest}
+firewall-cmd --permanent --add-interface=eth0 --add-interface=guest0 --add-forward; firewall-cmd --reload`);
+  expect(await observe(host)).toEqual({ host: '22', guest: '80' });
+
+  expect(await run(host, firewallEnabled({ forwarded: 'deny' }))).toEqual([]);
+  expect(await observe(host)).toEqual({ host: '22', guest: '' });
+  await host.sh(sh`firewall-cmd --reload`);
+  expect(await observe(host)).toEqual({ host: '22', guest: '' });
+});
+
 test('a login confirms the ufw that a killed run of 066a1e2f has turned on', async () => {
   const host = await ufwOnlyMachine();
   const listDeadlines = sh`find /var/lib/konverge/rollback -name deadline`;
@@ -75,7 +98,7 @@ test('a login confirms the ufw that a killed run of 066a1e2f has turned on', asy
   expect(await host.sh(sh`ls /var/lib/konverge/rollback`)).toBe('');
 });
 
-test('ufw limits a port, and the end of a limit is reported', async () => {
+test('ufw limits a port, and only `limit: false` ends that', async () => {
   const host = await ufwOnlyMachine();
   const limited = firewallRule('22/tcp', { limit: true });
   const countRejected = async () =>
@@ -87,10 +110,10 @@ test('ufw limits a port, and the end of a limit is reported', async () => {
   await reachable(host, client, [22]);
   expect(await countRejected()).toBeGreaterThan(0);
 
-  expect(await host.check(firewallRule('22/tcp'))).toEqual([
+  expect(await host.ensure(firewallRule('22/tcp'))).toEqual([]);
+  expect(await host.ensure(firewallRule('22/tcp', { limit: false }))).toEqual([
     'replace ufw rule limit with allow, without its rate limit',
   ]);
-  expect(await run(host, firewallRule('22/tcp'))).toEqual(containing('ends the rate limit'));
   expect(await host.sh(sh`ufw status`)).not.toContain('LIMIT');
 
   await host.sh(sh`ufw prepend allow 22`);

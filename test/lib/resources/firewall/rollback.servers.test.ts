@@ -56,7 +56,9 @@ test('ufw returns to its rules, and to being inactive', async () => {
 
   const enable = command('enable', { unless: sh`grep -qx ENABLED=yes /etc/ufw/ufw.conf`, run: sh`ufw --force enable` });
   expect(await run(host, firewallRule('22/tcp'))).toEqual(['firewall-inactive']);
-  expect(await run(host, firewallRule('22/tcp'), enable)).toEqual([]);
+  const blocked = firewallRule('8000/tcp', { action: 'deny' });
+  expect(await run(host, blocked)).toEqual([expect.stringContaining('[firewall-inactive]')]);
+  expect(await run(host, firewallRule('22/tcp'), blocked, enable)).toEqual([]);
 });
 
 test('firewalld keeps its runtime rules and ICMP, and returns to its rules', async () => {

@@ -1,0 +1,48 @@
+import { firewallEnabled, firewallRule, firewallRuleAbsent, type Script, sh } from '../../../lib/index.ts';
+import { fakeFacts, host } from '../../../lib/testing/hosts.ts';
+import { realHosts } from '../../../lib/testing/test-hosts.ts';
+import { client, firewalldMachine, routeForGuest, ufwMachine } from '../../lib/resources/firewall/hosts.ts';
+import type { Machine } from '../../lib/resources/machine.ts';
+import { sessionOn } from '../../support/resource-harness.ts';
+import { ensuring, type FaultCases } from './case.ts';
+
+function runOn({ environment }: Machine) {
+  const view = host('web1', '192.0.2.11');
+  const hosts = realHosts([view], async () => ({
+    host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
+    session: sessionOn('dash', environment, 'web1'),
+    facts: fakeFacts(view, 'debian'),
+  }));
+  return (build: Parameters<typeof ensuring>[0]) => hosts.run(ensuring(build), 'web1', { playbook: 'site' });
+}
+
+async function withUfw(prepare: Script = sh``) {
+  const machine = await ufwMachine();
+  await machine.sh(sh`mount --bind /dev/null /usr/bin/firewall-cmd; ${prepare}`);
+  return runOn(machine);
+}
+
+export const cases: FaultCases = {
+  async 'firewall-inactive'() {
+    const run = await withUfw(sh`ufw disable`);
+    await run(() => [firewallRule('80/tcp', { action: 'deny' })]);
+  },
+  async 'firewall-exception'() {
+    const run = await withUfw(sh`ufw allow 70:90/tcp`);
+    await run(() => [firewallRuleAbsent('80/tcp')]);
+  },
+  async 'firewall-wider-rule'() {
+    const run = await withUfw();
+    await run(() => [firewallRule('80/tcp')]);
+    await run(() => [firewallRule('80/tcp', { from: client })]);
+  },
+  async 'firewall-forwarding'() {
+    const run = await withUfw(sh`ufw disable; ${routeForGuest}`);
+    await run(() => firewallEnabled());
+  },
+  async 'firewall-limit-removed'() {
+    const machine = await firewalldMachine();
+    await machine.sh(sh`firewall-cmd --add-rich-rule='rule service name=ssh accept limit value=3/m'`);
+    await runOn(machine)(() => [firewallRule('20-30/tcp')]);
+  },
+};

@@ -107,7 +107,9 @@ const cases: readonly Case[] = [
     user('al', { passwordHash: otherHash, locked: true }),
   ),
   userCase('unlocking', { password_lock: false }, user('al', { locked: false }), { before: sh`usermod -L al` }),
-  userCase('removal', { state: 'absent' }, userAbsent('al')),
+  userCase('removal', { state: 'absent' }, userAbsent('al'), {
+    differences: [['/home/al 4100:4100 755'], ['/home/al root:root 700']],
+  }),
   userCase('removal with the home', { state: 'absent', remove: true }, userAbsent('al', { removeHome: true })),
   userCase('a new password keeps the lock', { password: otherHash }, user('al', { passwordHash: otherHash }), {
     before: sh`usermod -L al`,

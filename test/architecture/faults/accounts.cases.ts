@@ -1,8 +1,10 @@
 import { authorizedKeys, membershipAbsent, type Script, sh, user, userAbsent } from '../../../lib/index.ts';
-import { accountFolders } from '../../lib/resources/machine.ts';
+import { accountFolders, machine } from '../../lib/resources/machine.ts';
+import { withSystemd } from '../../lib/resources/systemd.ts';
 import { publicKey } from '../../support/public-key.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 import { ensuring, type FaultCases } from './case.ts';
+import { runOn } from './run-on.ts';
 
 const key = publicKey('a');
 
@@ -34,8 +36,10 @@ export const cases: FaultCases = {
     await run(ensuring(() => [authorizedKeys('ada', [key])]));
   },
   async 'user-not-removed'() {
-    const { run, shell } = await withAda('', sh`setpriv --reuid 4188 sleep 60 >/dev/null 2>&1 & echo $! >/run/pid`);
-    await run(ensuring(() => [userAbsent('ada')])).finally(() => shell(sh`kill "$(cat /run/pid)"`));
+    const unit = '[Service]\nType=exec\nUser=ada\nExecStart=/bin/sleep 1000\n';
+    const host = await machine('dash', await withSystemd({ '/etc/systemd/system/work.service': unit }));
+    await host.sh(sh`useradd -l -M -u 4188 ada; systemctl start work`);
+    await runOn(host)(() => [userAbsent('ada')]);
   },
   async 'user-shell-missing'() {
     const { run } = await withAda();

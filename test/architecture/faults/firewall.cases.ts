@@ -1,20 +1,7 @@
 import { firewallEnabled, firewallRule, firewallRuleAbsent, type Script, sh } from '../../../lib/index.ts';
-import { fakeFacts, host } from '../../../lib/testing/hosts.ts';
-import { realHosts } from '../../../lib/testing/test-hosts.ts';
 import { client, firewalldMachine, routeForGuest, ufwMachine } from '../../lib/resources/firewall/hosts.ts';
-import type { Machine } from '../../lib/resources/machine.ts';
-import { sessionOn } from '../../support/resource-harness.ts';
-import { ensuring, type FaultCases } from './case.ts';
-
-function runOn({ environment }: Machine) {
-  const view = host('web1', '192.0.2.11');
-  const hosts = realHosts([view], async () => ({
-    host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
-    session: sessionOn('dash', environment, 'web1'),
-    facts: fakeFacts(view, 'debian'),
-  }));
-  return (build: Parameters<typeof ensuring>[0]) => hosts.run(ensuring(build), 'web1', { playbook: 'site' });
-}
+import type { FaultCases } from './case.ts';
+import { runOn } from './run-on.ts';
 
 async function withUfw(prepare: Script = sh``) {
   const machine = await ufwMachine();

@@ -107,7 +107,7 @@ it.each<[string, AnyResource, readonly string[], Script, string]>([
   [
     'keeps the home of a removed user',
     userAbsent('al'),
-    ['remove user (uid 4100)', 'remove group (gid 4100)'],
+    ['remove user (uid 4100)', 'remove group (gid 4100)', 'close /home/al (root, 0700)'],
     sh`ls /home`,
     'al',
   ],

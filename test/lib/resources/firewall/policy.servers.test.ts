@@ -77,7 +77,8 @@ test('ufw gets the policy of its settings again', async () => {
 test("forwarded: 'deny' ends the forwarding within a zone of firewalld", async () => {
   const host = await firewalldMachine();
   await host.sh(sh`${routeForGuest}
-firewall-cmd --permanent --add-interface=eth0 --add-interface=guest0 --add-forward; firewall-cmd --reload`);
+firewall-cmd --permanent --add-interface=eth0 --add-interface=guest0
+firewall-cmd --permanent --add-forward; firewall-cmd --reload`);
   expect(await observe(host)).toEqual({ host: '22', guest: '80' });
 
   expect(await run(host, firewallEnabled({ forwarded: 'deny' }))).toEqual([]);

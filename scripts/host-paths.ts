@@ -73,6 +73,11 @@ export const hostPaths: readonly HostPaths[] = [
     content: 'Copies of replaced files, with any **old password** in them. The last is from `backup: true`',
   },
   {
+    paths: inStateDir('closed-homes'),
+    hosts: 'Those with `userAbsent`',
+    content: "The former owner and mode of a removed user's home",
+  },
+  {
     paths: ['/etc/containerd/proxy.env', '/etc/buildkit/konverge-proxy.env', ...inStateDir('repo-*')],
     hosts: 'With credentials in a URL',
     content: 'The **password** of the proxy, or of a package repository while it is being added',

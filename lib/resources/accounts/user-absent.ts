@@ -58,8 +58,6 @@ export function userAbsent(
   // A failure would stop the host before the access of the next user has ended.
   const isBusy = (state: UserState): boolean => endProcesses !== true && processesOf(state).length > 0;
   const isDeferred = (state: UserState, prior: RunProgress): boolean => isBusy(state) || isUnplanned(state, prior);
-  const formerFilesOf = (state: UserState): FormerFiles =>
-    findFormerFiles(findingsOf(state), removeHome && state.entry !== undefined);
   const self: Resource<UserState> = {
     ...kindWithTraits('userAbsent', { absentSubjects: [userSubject(name)], finishesLater: true }),
     id: name,
@@ -73,7 +71,7 @@ export function userAbsent(
     },
     diff(state, prior: RunProgress) {
       const { entry, hasHome } = state;
-      const retirements = listRetirements(formerFilesOf(state));
+      const retirements = listRetirements(formerFilesOf(state, removeHome));
       if (entry === undefined) return retirements;
       const isExpired = hasLostAccess(name, state);
       // The last process may end right after the account has expired. The next run then removes it.
@@ -101,13 +99,13 @@ export function userAbsent(
         : externalError('passwd', [name], findingsOf(state)),
     async apply(host, state, prior) {
       const { entry, hasHome } = state;
-      if (entry === undefined) return retireFiles(host, name, formerFilesOf(state));
+      if (entry === undefined) return retireFiles(host, name, formerFilesOf(state, removeHome));
       // Unlike a locked password, an expired account also ends logins by key, sudo and cron jobs.
       await host.run(sh`usermod -e 1 -G '' -- ${name}`, { what: `expire ${name}` });
       if (isDeferred(state, prior)) return;
       if (endProcesses === true) await host.run(killProcesses(name), { what: `end the processes of ${name}` });
       // Once the account is gone, a killed run could no longer find its home.
-      await retireFiles(host, name, formerFilesOf(state));
+      await retireFiles(host, name, formerFilesOf(state, removeHome));
       await removeAccount(host, entry, { removeHome, hasHome });
       if (!removeHome && findingsOf(state).includes('kept-home')) noteKeptHome(host, entry);
       if (takesGroup(state)) await noteGroupFiles(host, entry);
@@ -117,6 +115,10 @@ export function userAbsent(
   };
   return self;
 }
+
+/** `removeHome` needs the account. */
+const formerFilesOf = (state: UserState, removeHome: boolean): FormerFiles =>
+  findFormerFiles(findingsOf(state), removeHome && state.entry !== undefined);
 
 const printFindings = (name: string): Script =>
   lines(

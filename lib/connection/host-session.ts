@@ -297,8 +297,10 @@ type RunScripts = (scripts: readonly Script[]) => Promise<readonly CommandResult
  * a failed batch are rerun individually, so that each reports its own error.
  */
 export async function runBatched(probes: readonly Script[], run: RunScripts): Promise<readonly CommandResult[]> {
-  const results = await runBatches(probes, run);
-  const remaining = probes.filter((probe) => !results.has(probe));
+  // The edits of one file have the same probe, which may ask a program.
+  const distinct = [...new Set(probes)];
+  const results = await runBatches(distinct, run);
+  const remaining = distinct.filter((probe) => !results.has(probe));
   if (remaining.length > 0) recordResults(results, remaining, await run(remaining));
   return probes.map((probe) => results.get(probe)).filter((result) => result !== undefined);
 }

@@ -130,13 +130,12 @@ export {
   slowRebootFix,
 } from './resources/system/reboot.ts';
 export {
-  describeOverrides,
   type FileSetting,
   findLaterSettings,
   printSysctlFiles,
 } from './resources/system/sysctl-overrides.ts';
 export { sameSysctl, sysctlKey, sysctlPath } from './resources/system/sysctl-values.ts';
-export { listPersistedKeys, sysctlsWithoutOverrideNotes } from './resources/system/sysctls.ts';
+export { listPersistedKeys, sysctlsWithoutLeftoverNote } from './resources/system/sysctls.ts';
 export { unreachableFailures } from './resources/transfers/failures.ts';
 export { hostNetworks } from './schema/networks.ts';
 export { checkDedicatedDirectory } from './schema/system-directories.ts';

@@ -1,5 +1,5 @@
 import { defineRole } from '../../lib/index.ts';
-import { describeOverrides, sysctlsWithoutOverrideNotes } from '../../lib/internal.ts';
+import { sysctlsWithoutLeftoverNote } from '../../lib/internal.ts';
 import { beginChange } from './leftovers.ts';
 import { loadedModules, modulePackage } from './modules.ts';
 import { configureNetworkServices } from './network-services.ts';
@@ -14,14 +14,13 @@ export const sysctl = defineRole({
   vars: sysctlVars,
   refuse: findConflictingSysctls,
   async run(context, vars) {
-    const { facts, ensure, read, note } = context;
+    const { facts, ensure, read } = context;
     const { settings, keepRouterAdvertisements } = vars;
 
     // With `undoDropped`, `finish` restores the keys that were removed from the vars.
     const change = await beginChange(context, vars);
 
-    // The notes about other files that set these keys follow below.
-    const sysctlFile = sysctlsWithoutOverrideNotes(fileNames(vars).settings, settings);
+    const sysctlFile = sysctlsWithoutLeftoverNote(fileNames(vars).settings, settings);
     await ensure(
       modulePackage(facts, vars),
       keepRouterAdvertisements === true && acceptRouterAdvertisements(await read(advertisementsProbe(facts)), settings),
@@ -32,8 +31,6 @@ export const sysctl = defineRole({
     );
 
     const hostSettings = await change.finish();
-    for (const text of describeOverrides(settings, hostSettings)) note(text, { id: 'sysctl-overridden' });
-
     await configureNetworkServices(context, vars, hostSettings);
   },
 });

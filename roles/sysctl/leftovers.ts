@@ -89,10 +89,7 @@ const leftoverEntry = (key: string, live: Values): RecordEntry =>
 async function recordEarlierValues(context: Context, vars: SysctlVars): Promise<EarlierState> {
   const names = fileNames(vars);
   const record = undoRecord(names.record);
-  const [environment, recorded] = await Promise.all([
-    context.read(sysctlEnvironmentProbe(names.settings)),
-    record.read(context),
-  ]);
+  const [environment, recorded] = await Promise.all([context.read(sysctlEnvironmentProbe()), record.read(context)]);
 
   const keys = listKeys(vars);
   const path = settingsPath(vars);
@@ -193,8 +190,7 @@ interface Change {
  * keys that were removed from the vars. Without it, those keep their values until the next boot.
  */
 export async function beginChange(context: Context, vars: SysctlVars): Promise<Change> {
-  if (vars.undoDropped === undefined)
-    return { finish: () => context.read(sysctlEnvironmentProbe(fileNames(vars).settings)) };
+  if (vars.undoDropped === undefined) return { finish: () => context.read(sysctlEnvironmentProbe()) };
 
   const earlier = await recordEarlierValues(context, vars);
   return {

@@ -5,14 +5,12 @@ export interface SysctlEnvironment {
   readonly hasNetworkManager: boolean;
   /** systemd-networkd runs, and has written its state. */
   readonly hasNetworkd: boolean;
-  /** Settings from files that are applied after konverge's file at boot, in that order. */
-  readonly later: readonly FileSetting[];
-  /** The settings of all files, in that order. */
+  /** The settings of all files, in the order in which they are applied at boot. */
   readonly persisted: readonly FileSetting[];
 }
 
-/** Detects NetworkManager and systemd-networkd, and reads the sysctl.d(5) files, in any directory, that sort after `name`. */
-export function sysctlEnvironmentProbe(name: string): Probe<SysctlEnvironment> {
+/** Detects NetworkManager and systemd-networkd, and reads the sysctl.d(5) files of every directory. */
+export function sysctlEnvironmentProbe(): Probe<SysctlEnvironment> {
   const probe = sections(
     'sysctl-environment',
     {
@@ -23,9 +21,8 @@ export function sysctlEnvironmentProbe(name: string): Probe<SysctlEnvironment> {
     (output) => ({
       hasNetworkManager: output('networkManager') !== '',
       hasNetworkd: output('networkd') !== '',
-      later: findLaterSettings(output('files').split('\n'), name),
       persisted: findLaterSettings(output('files').split('\n'), ''),
     }),
   );
-  return { ...probe, assumed: { hasNetworkManager: false, hasNetworkd: false, later: [], persisted: [] } };
+  return { ...probe, assumed: { hasNetworkManager: false, hasNetworkd: false, persisted: [] } };
 }

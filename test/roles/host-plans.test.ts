@@ -270,20 +270,6 @@ describe('sysctl', () => {
     const result = await runSysctl(answer, sysctl({ keepForeignRoutes }));
     expect(result.said().slice(2)).toEqual(expected);
   });
-  test('notes files that override a sysctl at boot', async () => {
-    // The distributions' link to /etc/sysctl.conf sorts before the managed file.
-    const files = `/etc/sysctl.d/99-sysctl.conf:vm.swappiness = 60
-/etc/sysctl.d/99-zzz.conf:# vm.swappiness = 1
-/etc/sysctl.d/99-zzz.conf:vm.swappiness = 60
-/etc/sysctl.d/99-zzz.conf:net.ipv4.ip_forward=1
-/etc/sysctl.d/zz.conf:-net/ipv4/ip_forward = 0
-/etc/sysctl.d/zz.conf:vm.other = 0
-`;
-    expect((await runSysctl({ files })).notes.slice(1)).toEqual([
-      '/etc/sysctl.d/99-zzz.conf overrides vm.swappiness with 60 at boot (expected 0): remove that line',
-      '/etc/sysctl.d/zz.conf overrides net.ipv4.ip_forward with 0 at boot (expected 1): remove that line',
-    ]);
-  });
   test('rejects a value that the kernel would truncate', async () => {
     await expect(plannedTitles(sysctl({ settings: { 'vm.swappiness': '1 x' } }))).rejects.toMatchObject({
       code: 'BadInput',

@@ -59,17 +59,18 @@ describe.each(shells)('in %s', (shell) => {
     );
   });
 
-  test('reads the sysctl.d(5) files that sort after the managed one', async () => {
+  test('reads the sysctl.d(5) files in their order', async () => {
     const box = await sandbox();
     await box.put('/etc/sysctl.d/98-x.conf', 'a.b = 1\n');
     await box.put('/etc/sysctl.d/99-konverge.conf', 'a.b = 2\n');
     await box.put('/etc/sysctl.d/99-z.conf', '# c\n a.b = 3 4 \n-c/d=5\nodd\n');
-    const probe = sysctlEnvironmentProbe('99-konverge.conf');
+    const probe = sysctlEnvironmentProbe();
     const state = probe.parse((await runOn(shell, probe.script, box.environment)).stdout);
     expect(state.hasNetworkManager).toBe(false);
     expect(
-      state.later.filter(({ file }) => file.startsWith('/etc/sysctl.d/99-') && !file.includes('sysctl.conf')),
+      state.persisted.filter(({ file }) => file.startsWith('/etc/sysctl.d/99-') && !file.includes('sysctl.conf')),
     ).toEqual([
+      { file: '/etc/sysctl.d/99-konverge.conf', key: 'a.b', value: '2' },
       { file: '/etc/sysctl.d/99-z.conf', key: 'a.b', value: '3 4' },
       { file: '/etc/sysctl.d/99-z.conf', key: 'c.d', value: '5' },
     ]);

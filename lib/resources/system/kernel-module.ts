@@ -1,4 +1,5 @@
 import { badInput, commandFailed, type KonvergeError, refused } from '../../core/errors.ts';
+import { type Fault, fault } from '../../core/faults.ts';
 import { kernelModuleName } from '../../schema/fields.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
@@ -9,7 +10,6 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, probeWithFile } from '../files/with-file.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
@@ -54,8 +54,8 @@ export function kernelModule(
     id: modules.join(' '),
     needsRoot: onlyRootCan('load kernel modules'),
     probe: bootFile
-      ? withFindings(probeWithFile(bootFile, script, parseState), printModprobeRules, (rules) =>
-          withId('module-not-loaded-at-boot', describeBootRules(modules, rules)),
+      ? withFindings(probeWithFile(bootFile, script, parseState), printModprobeRules(modules), (rules) =>
+          describeBootRules(modules, rules),
         )
       : { script, parse: (out) => parseState({ type: 'absent' }, nonEmptyLines(out.toString())) },
     diff: (state, prior) => [
@@ -125,21 +125,25 @@ fi
 exit 0`;
 }
 
-/** Prints modprobe's own view of its configuration, which includes the kernel's command line, without the long indexes. */
-const printModprobeRules = sh`[ ! -d "/lib/modules/$(uname -r)" ] ||
-  modprobe -c | sed -n -e '/^# End of configuration/q' -e '/^blacklist /p' -e '/^install /p'`;
+/**
+ * Prints the built-in modules, which no rule affects. Then it prints modprobe's own view of its configuration, which
+ * includes the kernel's command line, without the long indexes.
+ */
+const printModprobeRules = (names: readonly string[]): Script => sh`[ -d "/lib/modules/$(uname -r)" ] || exit
+grep -ow ${names.flatMap((name) => ['-e', `${name.replaceAll(/[-_]/g, '[-_]')}\\.ko`])} "/lib/modules/$(uname -r)/modules.builtin"
+modprobe -c | sed -n -e '/^# End of configuration/q' -e '/^blacklist /p' -e '/^install /p'`;
 
 /** An `install` command usually loads the module itself, with modprobe or insmod. */
-function describeBootRules(modules: readonly string[], rules: readonly string[]): readonly string[] {
+function describeBootRules(modules: readonly string[], rules: readonly string[]): readonly Fault[] {
+  const toId = (name: string): string => name.replaceAll('-', '_');
   return modules.flatMap((name) => {
-    const rule = rules.find(
-      (line) => line.split(' ')[1] === name.replaceAll('-', '_') && !/modprobe|insmod/.test(line),
-    );
-    return rule === undefined
-      ? []
-      : [
-          `${name} is not loaded at boot, because of "${rule.trim()}"; remove that from /etc/modprobe.d or the kernel's command line`,
-        ];
+    const rule = rules.find((line) => line.split(' ')[1] === toId(name) && !/modprobe|insmod/.test(line));
+    if (rule === undefined || rules.some((line) => toId(line) === `${toId(name)}.ko`)) return [];
+
+    return fault('module-not-loaded-at-boot', {
+      message: `${name} is not loaded at boot, because of "${rule.trim()}"`,
+      fix: "remove that from /etc/modprobe.d, or from the kernel's command line and reboot",
+    });
   });
 }
 

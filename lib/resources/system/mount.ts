@@ -1,4 +1,5 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { describeFault, refuseFault } from '../../core/faults.ts';
 import { lines, sh } from '../../script/sh.ts';
 import type { Change, Resource, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
@@ -11,7 +12,14 @@ import { mountSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { entriesFor, type FstabEntry, formatEntry, isSameSource, setEntry } from './fstab.ts';
 import { applyMount, isFoundByType, type MountAction, type MountState, mountProbe } from './mount-apply.ts';
-import { coveredFilesMark, describeMount, findCoveredFiles, printMounts } from './mount-notes.ts';
+import {
+  coveredFilesMark,
+  describeMount,
+  findCoveredFiles,
+  hiddenFiles,
+  isMeantToCover,
+  printMounts,
+} from './mount-notes.ts';
 import { remount } from './remount.ts';
 
 export interface MountOptions {
@@ -30,7 +38,7 @@ export interface MountOptions {
 /**
  * Mounts a file system and lists it in /etc/fstab. The entry is written only after the mount has succeeded, so that a
  * wrong one cannot stop the next boot. Changed options are applied with a remount.
- * @throws BadInput for an invalid option; Refused if something that fstab does not list is mounted there
+ * @throws BadInput for an invalid option; Refused if something that fstab does not list is mounted there, or the mount would hide files
  * @example
  * ```ts
  * await ensure(mount('/srv/data', { source: 'LABEL=data', type: 'xfs', options: ['noatime', 'nofail'] }));
@@ -80,13 +88,15 @@ function mountResource(
       ...editChanges(state.fstab, edit),
       ...(hidesFiles(state, path, mounted) ? [hideFiles] : []),
     ],
-    // Only `explain` can give a note both under --check and before the change.
-    async explain(host, changes) {
-      if (changes.includes(hideFiles))
-        host.note?.(
-          `${path} has files, which the mount hides; if they are needed, copy them to the new file system while it is mounted elsewhere`,
-          'mount-hides-files',
-        );
+    // Unlike `refuse`, this follows the earlier resources of the call, which may move the files.
+    async explain(host, changes, run) {
+      if (!changes.includes(hideFiles) || entry === undefined || isMeantToCover(entry)) return changes;
+
+      const found = hiddenFiles(path);
+      const mayBeMoved = run?.check === true && run.earlier.length > 0;
+      if (mayBeMoved) host.note?.(`may fail, unless a change repairs this: ${describeFault(found)}`, found.id);
+      const error = mayBeMoved ? undefined : refuseFault(found);
+      if (error !== undefined) throw error;
       return changes;
     },
     refuse: (state) => fstabError(state) ?? (mounted === 'any' ? undefined : foreignMountError(state, entry)),

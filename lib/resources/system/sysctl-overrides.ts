@@ -1,6 +1,8 @@
 // Finds the files that set a key again after konverge's file.
 
+import { fault } from '../../core/faults.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import type { Remark } from '../note-ids.ts';
 import { type SysctlValues, sameSysctl, sysctlKey } from './sysctl-values.ts';
 
 export interface FileSetting {
@@ -12,11 +14,12 @@ export interface FileSetting {
 /** A file in an earlier directory masks files of the same name in later ones. */
 const folders = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'] as const;
 
+const procpsFile = '/etc/sysctl.conf';
 const ufwFile = '/etc/ufw/sysctl.conf';
 
 /** The files outside sysctl.d(5), and when they are applied. */
 const otherFiles: ReadonlyMap<string, string> = new Map([
-  ['/etc/sysctl.conf', 'at each `sysctl --system` or `sysctl -p`'],
+  [procpsFile, 'at each `sysctl --system` or `sysctl -p`'],
   [ufwFile, 'whenever ufw starts'],
 ]);
 
@@ -27,7 +30,9 @@ for folder in ${folders}; do
     if [ -e "$file" ]; then echo "$file:"; set -- "$@" "$file"; fi
   done
 done
-if [ -e ${ufwFile} ] && grep -qsi '^ENABLED=.*yes' /etc/ufw/ufw.conf; then set -- "$@" ${ufwFile}; fi
+if grep -qsi '^ENABLED=.*yes' /etc/ufw/ufw.conf && grep -qs ${`^IPT_SYSCTL=.*${ufwFile}`} /etc/default/ufw; then
+  set -- "$@" ${ufwFile}
+fi
 grep -s '' /dev/null "$@" /etc/sysctl.conf
 exit 0`;
 
@@ -48,20 +53,26 @@ function parseSetting(line: string): readonly FileSetting[] {
   return file === undefined || key === undefined || value === undefined ? [] : [{ file, key: sysctlKey(key), value }];
 }
 
-/** Returns a note for each setting that another file overrides. */
-export function describeOverrides(
-  settings: SysctlValues,
-  { later }: { readonly later: readonly FileSetting[] },
-): readonly string[] {
+/** Returns a fault for each setting that another file overrides at boot, and a note if only a command would. */
+export function describeOverrides(settings: SysctlValues, later: readonly FileSetting[]): readonly Remark[] {
   return Object.entries(settings).flatMap(([name, desired]) => {
     const key = sysctlKey(name);
     const found = later.filter((setting) => setting.key === key);
     const last = new Map(found.map((setting) => [otherFiles.get(setting.file) ?? 'at boot', setting]));
     return [...last]
       .filter(([, { value }]) => !sameSysctl(key, value, String(desired)))
-      .map(
-        ([when, { file, value }]) =>
-          `${file} overrides ${key} with ${value} ${when} (expected ${desired}): remove that line`,
-      );
+      .map(([when, { file, value }]): Remark => {
+        const message = `${file} overrides ${key} with ${value} ${when} (expected ${desired})`;
+        if (file === procpsFile) return { id: 'sysctl-overridden', text: `${message}: remove that line` };
+
+        return fault('sysctl-overridden', {
+          message,
+          fix:
+            file === ufwFile
+              ? 'change that line with line()'
+              : `use a name that sorts after ${baseName(file)}, or remove that line`,
+          isIntended: (declared) => declared.has(`file ${file}`) || declared.has(`sysctls ${baseName(file)}`),
+        });
+      });
   });
 }

@@ -8,11 +8,11 @@ import type { FileState } from '../files/path-probe.ts';
 import { applyFile, pickRestartTrigger, probeWithFile } from '../files/with-file.ts';
 import { type Findings, findingsAfter, withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { notesFrom, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { fileSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { describeOverrides, findLaterSettings, printSysctlFiles } from './sysctl-overrides.ts';
+import { describeUnset, printNeighbors } from './sysctl-unset.ts';
 import {
   formatSysctls,
   normalizeWhitespace,
@@ -44,7 +44,8 @@ export interface SysctlState extends Findings {
 /**
  * Writes /etc/sysctl.d/NAME with exactly these keys and sets them in the running kernel. A key that cannot be set (in a
  * container, or unknown to the kernel) is still written to the file, and gets a note. The attempt is recorded on the
- * host, so the next run reports no change. A key that a later file overrides at boot also gets a note. A value that the kernel rejects is an error.
+ * host, so the next run reports no change. A misspelled key is a fault, and so is one that a later file overrides at
+ * boot. A value that the kernel rejects is an error.
  * @throws BadInput for an invalid key or value, before connecting; Refused for a write-only key
  * @example
  * ```ts
@@ -52,13 +53,9 @@ export interface SysctlState extends Findings {
  * ```
  */
 export function sysctls(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
-  const resource = sysctlsWithoutOverrideNotes(name, values);
-  const probe = withFindings(resource.probe, printSysctlFiles, (rows) =>
-    withId('sysctl-overridden', describeOverrides(values, { later: findLaterSettings(rows, name) })),
-  );
+  const resource = sysctlsWithoutLeftoverNote(name, values);
   return {
     ...resource,
-    probe,
     async apply(host, state, prior) {
       const outcome = await resource.apply(host, state, prior);
       const leftovers = listPersistedKeys(state).filter((key) => !state.live.has(key));
@@ -71,39 +68,27 @@ export function sysctls(name: string, values: SysctlValues): Resource<SysctlStat
 const describeLeftovers = (name: string, keys: readonly string[]): string =>
   `${name} no longer sets ${keys.join(', ')}, but the kernel keeps the current value until the next boot; to change it now, declare the value that you want`;
 
-function describeUnset({ key, value }: SysctlSetting, current: LiveSysctl | undefined): readonly string[] {
-  if (current?.value === undefined) return [`the kernel has no parameter ${key}; correct the name, or load its module`];
-  if (sameSysctl(key, current.value, value)) return [];
-
-  // Most keys of the network have a separate value in each container.
-  const place = key.startsWith('net.') ? "in the container's settings or, if it is global, on its host" : 'on its host';
-  return [`${key} is ${current.value} instead of ${value}, and cannot be set here; in a container, set it ${place}`];
-}
-
-/** For a role that reads the other sysctl.d files itself. */
-export function sysctlsWithoutOverrideNotes(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
+/** For a role that restores the keys which leave the file. */
+export function sysctlsWithoutLeftoverNote(name: string, values: SysctlValues): Resource<SysctlState, SysctlOutcome> {
   if (!/^[A-Za-z0-9][A-Za-z0-9_.-]*\.conf$/.test(name))
     throw badInput(`${name} is not a valid sysctl.d file name`, { fix: 'use a name such as 90-custom.conf' });
 
   const settings = parseSysctls(values);
   const confFile = file(`/etc/sysctl.d/${name}`, { ...rootFile, content: formatSysctls(settings) });
+  const probe = probeWithFile(
+    confFile,
+    liveScript(settings),
+    (state, rows): SysctlState => ({ file: state, live: parseLive(settings, rows) }),
+  );
 
   return {
     ...kindWithTraits('sysctls', { hasOneContent: true, subjects: [fileSubject(confFile.id)] }),
     id: name,
     needsRoot: onlyRootCan('set kernel parameters'),
-    probe: {
-      ...probeWithFile(confFile, liveScript(settings), (state, rows) => ({
-        file: state,
-        live: parseLive(settings, rows),
-      })),
-      ...notesFrom(({ live }: SysctlState) =>
-        withId(
-          'sysctl-not-set',
-          settings.flatMap((setting) => describeUnset(setting, live.get(setting.key))),
-        ),
-      ),
-    },
+    probe: withFindings(probe, lines(printNeighbors(settings), printSysctlFiles), (rows, { live }) => [
+      ...settings.flatMap((setting) => describeUnset(setting, live.get(setting.key)?.value, rows)),
+      ...describeOverrides(values, findLaterSettings(rows, name)),
+    ]),
     diff: (state, prior) => [
       ...confFile.diff(state.file, prior),
       ...listPersistedKeys(state).flatMap((key) =>

@@ -1,4 +1,5 @@
 import { badInput } from '../../core/errors.ts';
+import { fault } from '../../core/faults.ts';
 import { suggestTimeZone } from '../../schema/time-zones.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource, Writer } from '../contract.ts';
@@ -6,7 +7,6 @@ import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
 import { withFindings } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
-import { withId } from '../note-ids.ts';
 
 export interface TimezoneState {
   /** The zone that /etc/localtime links to, such as `Asia/Shanghai`. Empty if it is not a symlink into zoneinfo/. */
@@ -39,12 +39,12 @@ export function timezone(name: string): Resource<TimezoneState> {
       { script: printZone, parse: parseTimezone },
       sh`[ -e /etc/localtime ] || echo missing`,
       (found) =>
-        withId(
-          'timezone-missing',
-          found.map(
-            () =>
-              `the host uses UTC, because the zone ${name} is not installed; install tzdata, or tzdata-legacy for an old name`,
-          ),
+        // Without its file, the zone is UTC.
+        (/^(Etc\/)?UTC$/.test(name) ? [] : found).map(() =>
+          fault('timezone-missing', {
+            message: `the host uses UTC, because the zone ${name} is not installed`,
+            fix: "install it with pkg('tzdata'), or tzdata-legacy for an old name",
+          }),
         ),
     ),
     diff: ({ link, timezoneFile = name }) => [

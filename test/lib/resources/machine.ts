@@ -1,6 +1,7 @@
 import { expect } from 'vitest';
 import { describeFault } from '../../../lib/core/faults.ts';
 import type { AnyResource, Change, Probe } from '../../../lib/resources/contract.ts';
+import { getFinalChecks } from '../../../lib/resources/final-checks.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
 import { converge, noPriorChanges, probeOn, runOn, type Shell } from '../../support/resource-harness.ts';
 import { type Sandbox, sandbox } from '../../support/sandbox.ts';
@@ -15,6 +16,8 @@ export interface Machine extends Sandbox {
   check(resource: AnyResource): Promise<readonly string[]>;
   /** Applies a resource, and returns its notes. */
   notes(resource: AnyResource): Promise<readonly string[]>;
+  /** Applies a resource, and returns the faults that would fail the host at the end of the run, as `ID: MESSAGE`. */
+  finalFaults(resource: AnyResource): Promise<readonly string[]>;
   /** Applies a resource, and returns the faults that its probe shows afterwards, each with its fix. */
   faults(resource: AnyResource): Promise<readonly string[]>;
   read<State>(probe: Probe<State>): Promise<State>;
@@ -46,6 +49,13 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
     async faults(resource) {
       await converge(shell, resource, environment);
       return (resource.probe.faults?.(await probeOn(shell, resource, environment)) ?? []).map(describeFault);
+    },
+    async finalFaults(resource) {
+      await converge(shell, resource, environment);
+      // `converge` runs no final checks, and a later run in this process would.
+      getFinalChecks().clear();
+      const faults = resource.probe.faults?.(await probeOn(shell, resource, environment)) ?? [];
+      return faults.map(({ id, message }) => `${id}: ${message}`);
     },
     async read(probe) {
       const { code, stdout, stderr } = await runOn(shell, probe.script, environment);

@@ -1,8 +1,11 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { expect, test } from 'vitest';
-import { describeOverrides } from '../../../lib/internal.ts';
+import {
+  describeOverrides,
+  findLaterSettings,
+  printSysctlFiles,
+} from '../../../lib/resources/system/sysctl-overrides.ts';
 import { sysctl } from '../../../roles/sysctl/index.ts';
-import { sysctlEnvironmentProbe } from '../../../roles/sysctl/overrides.ts';
 import { findConflictingSysctls, modulesToLoad } from '../../../roles/sysctl/vars.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { applyRole, runRole } from '../../support/role-machine.ts';
@@ -43,14 +46,17 @@ test("notes only the files that change a sysctl's value at boot", async () => {
     ['/etc/sysctl.d/zz-other.conf', 'net.core.other = 3\nnet.ipv4.conf.*.x = 3\n..= 1\nodd'],
   ];
   for (const [path, text] of files) await box.put(path, `${text}\n`);
-  const probe = sysctlEnvironmentProbe(name);
-  const notes = async () =>
-    describeOverrides(settings, probe.parse((await runOn('dash', probe.script, box.environment)).stdout));
-  expect(await notes()).toEqual([]);
+  const faults = async () => {
+    const rows = (await runOn('dash', printSysctlFiles, box.environment)).stdout.toString().split('\n');
+    return describeOverrides(settings, findLaterSettings(rows, name));
+  };
+  expect(await faults()).toEqual([]);
   await box.put('/usr/lib/sysctl.d/zz-wins.conf', '-net/core/somaxconn = 128\n');
   await box.put('/etc/sysctl.d/zy-loses.conf', 'net.core.somaxconn = 64\n');
-  expect(await notes()).toEqual([
-    '/usr/lib/sysctl.d/zz-wins.conf overrides net.core.somaxconn with 128 at boot (expected 1024): remove that line',
+  expect(await faults()).toEqual([
+    expect.objectContaining({
+      message: '/usr/lib/sysctl.d/zz-wins.conf overrides net.core.somaxconn with 128 at boot (expected 1024)',
+    }),
   ]);
 });
 

@@ -52,24 +52,32 @@ it('replaces a listed bind mount, and puts it back if the new one fails', async 
   expect(await host.sh(sh`ls /srv/m`)).toBe('in-b');
 });
 
-it.each(shells)('names the files that a mount hides, also with --check, under %s', async (shell) => {
+it.each(shells)('refuses to hide files, also with --check, under %s', async (shell) => {
   const host = await withFstab(shell);
-  const hides = [expect.stringContaining('/srv/a has files, which the mount hides')];
-  const data = mount('/srv/a', tmpfs);
+  await host.sh(sh`mkdir /srv/source`);
+  const hides = { code: 'Refused', details: { id: 'mount-hides-files' } };
+  const data = mount('/srv/a', bind('/srv/source'));
+  await expect(converge(shell, data, { ...host.environment, check: true })).rejects.toMatchObject(hides);
+  await expect(host.ensure(data)).rejects.toMatchObject(hides);
+  await expect(host.ensure(mount('/srv/a', { ...bind('/srv/source'), mounted: 'any' }))).rejects.toMatchObject(hides);
+  expect(await host.sh(sh`ls /srv/a; ! grep /srv/a /etc/fstab`)).toBe('in-a');
+
   const predicted: string[] = [];
-  await converge(shell, data, { ...host.environment, check: true, note: (text) => predicted.push(text) });
-  expect(predicted).toEqual(hides);
-  expect(await host.check(data)).toContain('hide the files in the directory');
-  expect(await host.notes(data)).toEqual(hides);
-  expect(await host.sh(sh`ls /srv/a; touch /srv/a/new; mkdir /srv/empty`)).toBe('');
+  const afterChange = { check: true, changed: [mountAbsent('/x')], note: (text: string) => predicted.push(text) };
+  await converge(shell, data, { ...host.environment, ...afterChange });
+  expect(predicted).toEqual([expect.stringContaining('may fail')]);
+});
 
-  expect(await host.notes(mount('/srv/a', { ...tmpfs, options: ['noexec'] })), 'a remount').toEqual([]);
-  expect(await host.notes(mount('/srv/empty', tmpfs))).toEqual([]);
+it.each(shells)('mounts where it hides nothing of value, under %s', async (shell) => {
+  const host = await withFstab(shell);
+  await host.put('/etc/skel/.config/a b', 'default');
+  await host.sh(sh`mkdir -p /srv/source /srv/home/lost+found /srv/home/empty; touch /srv/home/lost+found/1
+cp -a /etc/skel/. /srv/home; cp -a /srv/home /srv/used; echo mine >'/srv/used/.config/a b'`);
+  expect(await host.notes(mount('/srv/home', bind('/srv/source')))).toEqual([]);
+  await expect(host.ensure(mount('/srv/used', bind('/srv/source')))).rejects.toMatchObject({ code: 'Refused' });
+
+  expect(await host.ensure(mount('/srv/a', tmpfs))).toContain('hide the files in the directory');
   expect(await host.check(mount('/srv/b', bind('/srv/b')))).toEqual(['mount /srv/b', 'update /etc/fstab']);
-
-  const atBoot = mount('/srv/b', { ...tmpfs, mounted: 'any' });
-  expect(await host.notes(atBoot)).toHaveLength(1);
-  expect(await host.ensure(atBoot)).toEqual([]);
 });
 
 it('mounts the new source of a FUSE file system, and names one that fstab already has', async () => {
@@ -89,7 +97,7 @@ it('mounts the new source of a FUSE file system, and names one that fstab alread
   expect(await host.notes(mount('/srv/m', sshfs('/srv/b/')))).toEqual([]);
 
   await host.ensure(mount('/srv/m', { ...sshfs('/srv/a'), mounted: 'any' }));
-  expect(await host.notes(mount('/srv/m', sshfs('/srv/a')))).toEqual([
+  expect(await host.faults(mount('/srv/m', sshfs('/srv/a')))).toEqual([
     expect.stringContaining('is mounted from files:/srv/b, unlike /etc/fstab'),
   ]);
 });

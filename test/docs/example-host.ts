@@ -23,7 +23,7 @@ const files: Readonly<Record<string, string>> = {
   '/etc/shop/feeds': 'http://example.com/news\n',
   '/etc/shop/license': 'trial\n',
   '/etc/ssh/sshd_config': 'PermitRootLogin yes\n',
-  '/etc/mysql/my.cnf': '[mysqld]\nmax_connections = 100\n',
+  '/etc/mysql/mariadb.conf.d/50-server.cnf': '[mysqld]\nmax_connections = 100\n',
   '/etc/docker/daemon.json': '{ "debug": true, "ipv6": true }\n',
   '/etc/prometheus/prometheus.yml': 'global:\n  scrape_interval: 1m\n',
   '/etc/containers/containers.conf': '[engine]\nevents_logger = "journald"\n',

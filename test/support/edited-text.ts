@@ -9,5 +9,7 @@ export function editText(resource: Resource<TextState>, before: string) {
   const refusal = resource.refuse?.(stateOfText(before));
   if (refusal !== undefined) return { after: before, notes: [], refusal: refusal.message };
   const after = resource.diff(stateOfText(before), { changed: () => false })[0]?.text?.after ?? before;
-  return { after, notes: resource.probe.notes?.(stateOfText(after)) ?? [], refusal: undefined };
+  const faults = resource.probe.faults?.(stateOfText(after)).map(({ message }) => message) ?? [];
+  const notes = resource.probe.notes?.(stateOfText(after)) ?? [];
+  return { after, notes, refusal: undefined, faults: faults.length === 0 ? undefined : faults };
 }

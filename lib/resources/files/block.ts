@@ -1,16 +1,19 @@
 import { hash } from 'node:crypto';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { refuseFault } from '../../core/faults.ts';
 import { checkHostData } from '../../core/host-data.ts';
 import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
-import { type Note, notesFrom } from '../note-ids.ts';
 import { blockSubject } from '../subjects/subject.ts';
 import { takeoverChange } from '../subjects/takeovers.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
-import { listContextNotes } from './line-context.ts';
+import { trim } from './ini-lines.ts';
+import { findJoinedLine } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
 import { isUnreadable } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
+import { findEndOfGlobals, findGlobalSetting, isSshdFile } from './sshd-config.ts';
+import { type DeclaredPart, withSshdFaults } from './sshd-settings.ts';
 import {
   afterMark,
   fromByteString,
@@ -28,8 +31,8 @@ export interface BlockOptions extends PartOptions {
   /** The text of the block. Its line endings are converted to those of the file. */
   readonly content: string;
   /**
-   * Places the block above the first matching line. By default, a new block is appended and an existing one stays in
-   * place.
+   * Places the block above the first matching line. By default, an existing block stays in place, and a new one is
+   * appended, or goes above the first `Match` if it has global settings of sshd.
    */
   readonly above?: (line: string) => boolean;
   /**
@@ -55,39 +58,46 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   const { name, mode, above, validate } = options;
   validateOwnership({ mode });
   const custom = parseMarker(`block ${path}`, options.marker);
-  const hasMarker = splitLines(toByteString(options.content)).some(({ body }) => custom?.includes(body));
-  if (/[\r\n]/.test(name) || / \(konverge\)$/m.test(options.content) || hasMarker) {
+  const hasMarker = splitLines(toByteString(options.content)).some(({ body }) =>
+    custom?.some((marker) => isMarker(body, marker)),
+  );
+  if (/[\r\n]/.test(name) || / \(konverge\)[ \t]*$/m.test(options.content) || hasMarker) {
     throw badInput(`block ${path}: ${name}: the name contains a line break or the content contains a marker`, {
       fix: 'use a single-line name, and remove the # BEGIN and # END lines from the content',
     });
   }
 
   const content = options.content.replace(/(?<![\r\n])[\r\n]+$/, '');
+  const target = absolutePath('block', path);
+  const isGlobal = isSshdFile(target) && findGlobalSetting(toBodyLines(content)) !== -1;
+  const place = (text: string): string =>
+    withBlock(text, toByteString(name), toByteString(content), above, custom, isGlobal);
   const resource = editResource('block', path, name, {
     action: 'write block',
     traits: {
       hasOneContent: true,
-      subjects: [blockSubject(absolutePath('block', path), name, custom?.map(fromByteString))],
+      subjects: [blockSubject(target, name, custom?.map(fromByteString))],
     },
-    edit: (before) =>
-      afterMark(before, (text) => withBlock(text, toByteString(name), toByteString(content), above, custom)),
+    edit: (before) => afterMark(before, place),
     placement: above && `above ${name}`,
     mode,
     validate,
     create: options.create === true ? (mode ?? 0o644) : undefined,
-    evidence: { paths: [absolutePath('block', path)], digest: hash('sha256', content) },
+    evidence: { paths: [target], digest: hash('sha256', content) },
   });
 
-  const notes = (state: TextState): readonly Note[] => listNotes('block', path, state, name, custom);
   return extendBatchable(resource, {
-    probe: { ...resource.probe, ...notesFrom(notes) },
+    probe: withSshdFaults(resource.probe, target, (state) => findPart(state, name, custom)),
     diff(state, prior) {
       const changes = resource.diff(state, prior);
       return changes.length > 0 && replacesAnsibleCopy(state, name, content, custom)
         ? changes.map(takeoverChange)
         : changes;
     },
-    refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
+    refuse: (state) =>
+      resource.refuse?.(state) ??
+      unpairedMarkerError(state, name, custom) ??
+      joinedMarkerError(path, place(withoutMark(textOf(state))), name, custom),
   });
 }
 
@@ -112,10 +122,6 @@ export function blockAbsent(
     validate,
   });
   return extendBatchable(resource, {
-    probe: {
-      ...resource.probe,
-      ...notesFrom((state: TextState) => listNotes('blockAbsent', path, state, name, custom)),
-    },
     diff: (state, prior) => (state.type === 'file' || isUnreadable(state) ? resource.diff(state, prior) : []),
     refuse: (state) => resource.refuse?.(state) ?? unpairedMarkerError(state, name, custom),
   });
@@ -133,6 +139,7 @@ const linesOutside = (lines: readonly TextLine[], spans: readonly Span[]): reado
 /**
  * Returns `text` with exactly one block of this name: the first is updated and any others are removed. All strings are
  * byte strings.
+ * @param isGlobal - whether a new block must be above sshd's `Match` blocks
  */
 export function withBlock(
   text: string,
@@ -140,6 +147,7 @@ export function withBlock(
   content: string,
   above?: BlockOptions['above'],
   custom?: Markers,
+  isGlobal = false,
 ): string {
   const [begin, end] = custom ?? blockMarkers(name);
   const body = toBodyLines(content);
@@ -147,7 +155,7 @@ export function withBlock(
   const own = findSpans(lines, name, custom);
   const spans = own.length > 0 ? own : findAnsibleCopy(lines, body);
   const rest = linesOutside(lines, spans);
-  const position = spans[0]?.[0] ?? rest.length;
+  const position = spans[0]?.[0] ?? (isGlobal ? findEndOfGlobals(rest) : rest.length);
   const anchor = above === undefined ? -1 : rest.findIndex((line) => above(fromByteString(line.body)));
   return joinLines(insertLines(rest, anchor === -1 ? position : Math.min(position, anchor), [begin, ...body, end]));
 }
@@ -180,22 +188,23 @@ function unpairedMarkerError(state: TextState, name: string, custom?: Markers): 
   return undefined;
 }
 
-/** An editor or formatter may have changed the spacing of the markers. The old text between them is then still in effect. */
-function listNotes(kind: string, path: string, state: TextState, name: string, custom?: Markers): readonly Note[] {
-  const lines = splitLines(withoutMark(textOf(state)));
-  const begins = listMarkers(toByteString(name), custom).map(([begin]) => begin);
-  const copy = lines.findIndex(
-    ({ body }) => !begins.includes(body) && begins.some((begin) => begin.trim() === body.trim()),
-  );
-  const fix = 'delete that block, or restore the spacing of its markers';
+function joinedMarkerError(path: string, text: string, name: string, custom?: Markers): KonvergeError | undefined {
+  const lines = splitLines(text);
   const [span] = findSpans(lines, toByteString(name), custom);
-  return [
-    ...(copy === -1
-      ? []
-      : [`line ${copy + 1} starts a block ${name} whose marker has other spacing, and which stays; ${fix}`]),
-    ...(span === undefined ? [] : listContextNotes(path, lines, ...span)),
-  ].map((note) => ({ id: 'block-other-lines', text: `${kind} ${path}: ${note}` }));
+  const joined = span && findJoinedLine(path, lines, span[0]);
+  return joined && refuseFault(joined);
 }
+
+function findPart(state: TextState, name: string, custom?: Markers): DeclaredPart {
+  const lines = splitLines(withoutMark(textOf(state)));
+  const bodies = lines.map(({ body }) => body);
+  const [from, to] = findSpans(lines, toByteString(name), custom)[0] ?? [0, 0];
+  const global = findGlobalSetting(bodies.slice(from, to));
+  return { bodies, indexes: [...bodies.keys()].slice(from, to), global: global === -1 ? undefined : from + global };
+}
+
+/** An editor or formatter may have changed the spaces around a marker. */
+const isMarker = (body: string, marker: string): boolean => trim(body) === trim(marker);
 
 const blockMarkers = (name: string): Markers => [`# BEGIN ${name} (konverge)`, `# END ${name} (konverge)`];
 
@@ -212,7 +221,8 @@ function parseMarker(title: string, marker: BlockOptions['marker']): Markers | u
   if (marker === undefined) return undefined;
   checkHostData(`${title}: marker`, marker);
   const [begin, end] = typeof marker === 'string' ? expandMarker(marker) : marker;
-  if (begin !== end && [begin, end].every((line) => /^.+$/.test(line))) return [toByteString(begin), toByteString(end)];
+  if (!isMarker(begin, end) && [begin, end].every((line) => /^.+$/.test(line)))
+    return [toByteString(begin), toByteString(end)];
   throw badInput(`${title}: marker does not give two different lines`, {
     fix: "write one line with {mark}, such as '# {mark} ANSIBLE MANAGED BLOCK'",
   });
@@ -243,11 +253,12 @@ function findBlocks(lines: readonly TextLine[], [begin, end]: Markers): Blocks {
   let unpaired: number | undefined;
   let start: number | undefined;
   for (const [i, { body }] of lines.entries()) {
-    if (body !== begin && body !== end) continue;
-    if (body === begin) unpaired ??= start;
+    const isBegin = isMarker(body, begin);
+    if (!isBegin && !isMarker(body, end)) continue;
+    if (isBegin) unpaired ??= start;
     else if (start === undefined) unpaired ??= i;
     else spans.push([start, i]);
-    start = body === begin ? i : undefined;
+    start = isBegin ? i : undefined;
   }
   return { spans, unpaired: unpaired ?? start };
 }

@@ -48,6 +48,7 @@ import { type FileState, parseFileState, typeChange } from './path-probe.ts';
 import { maxDiffBytes, mayBeInPrivateDirectory, pathScript } from './path-script.ts';
 import { absolutePath } from './paths.ts';
 import { isPrivateFile, isPublicMode, secretInPublicFile, shownText } from './privacy.ts';
+import { withSshdFaults } from './sshd-settings.ts';
 
 interface CommonFileOptions extends OwnershipOptions {
   /** Checks the new content in a temporary file in the same directory. A non-zero exit leaves the file unchanged. */
@@ -117,6 +118,8 @@ export function fileWithDefaultMode(
     directories: shown !== undefined && mayBeInPrivateDirectory(target),
     extra: isHidden ? printAcl : undefined,
   });
+  const ownProbe = { script, parse: parseFileState };
+  const probe = options.replace === false ? ownProbe : withSshdFaults(ownProbe, target);
 
   const resource: Resource<FileState> = {
     ...kindWithTraits('file', {
@@ -127,7 +130,7 @@ export function fileWithDefaultMode(
     }),
     id: path,
     needsRoot: (changes) => toManageFile(target, options, changes),
-    ...checkUnnamedAttributes(withAccessNotes({ script, parse: parseFileState }, target, initial), [
+    ...checkUnnamedAttributes(withAccessNotes(probe, target, initial), [
       { path: target, declared, select: (state) => state },
     ]),
     diff: (state, prior) => listChanges(state, ownershipFor(state, prior), shownContent, options.replace),

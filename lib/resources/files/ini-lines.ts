@@ -21,6 +21,8 @@ export interface IniLine extends TextLine {
   readonly delimiter?: number | undefined;
   /** For a line that counts as a key, but may also be part of a value: the key of that value. */
   readonly mayContinue?: string | undefined;
+  /** Set if the line cannot be parsed, or only as something that an edit of its key would damage. */
+  readonly problem?: 'open quote' | 'more than a value' | undefined;
 }
 
 export function trim(text: string): string {
@@ -29,6 +31,10 @@ export function trim(text: string): string {
   while (text[end - 1] === ' ' || text[end - 1] === '\t') end -= 1;
   return start === -1 ? '' : text.slice(start, end);
 }
+
+/** Returns the text after the delimiter of a key's line. */
+export const valueOf = ({ body, delimiter }: IniLine): string | undefined =>
+  delimiter === undefined ? undefined : trim(body.slice(delimiter + 1));
 
 export const indentOf = (body: string): string => body.slice(0, Math.max(0, body.search(/[^ \t]/)));
 
@@ -58,9 +64,11 @@ export function parseIniLines(
   let open: OpenValue | undefined;
   const lines = splitLines(text);
   const isAboveKey = findLinesAboveKeys(lines);
+  let quoted = { key: '', end: -1 };
   return lines.map((line, i): IniLine => {
     const content = trim(line.body);
     const plain = { ...line, number: i + 1, section };
+    if (i <= quoted.end) return { ...plain, role: 'continuation', key: quoted.key };
     const verdict = open === undefined ? 'other' : classify(line.body, open, dialect, isAboveKey.has(i));
     if (open !== undefined && verdict === 'value') {
       const earlier = (open.earlier ?? '') + (open.lastLine ?? '').replace(/\\$/, '');
@@ -83,10 +91,23 @@ export function parseIniLines(
       const value = trim(line.body.slice(delimiter + 1));
       const lastLine = dialect.continuation === undefined && isWritten(key, value) ? undefined : value;
       open = { key, indent: indentOf(line.body).length, lastLine, isSpaced: line.body[delimiter - 1] === ' ' };
+      if (dialect.hasQuotedLines ?? dialect.continuation === undefined)
+        quoted = { key, end: findClosingQuote(lines, i, value) };
     } else open = open && mayContinue !== undefined ? { key: open.key, indent: open.indent } : undefined;
     const names = { key, foldedKey: dialect.foldKey?.(key) ?? key, fullName: trim(content.split('=', 1).join('')) };
     return { ...plain, role: 'key', ...names, delimiter, mayContinue };
   });
+}
+
+/** Returns the index of the later line that ends a value which starts with a quote, or -1. */
+function findClosingQuote(lines: readonly TextLine[], start: number, value: string): number {
+  const [quote] = /^["']/.exec(value) ?? [];
+  const withoutEscapes = (text: string): string => text.replaceAll(/\\["\\]/g, '');
+  if (quote === undefined || withoutEscapes(value).includes(quote, 1) || value.slice(1).endsWith(quote)) return -1;
+
+  const end = lines.findIndex(({ body }, i) => i > start && withoutEscapes(body).includes(quote));
+  const last = withoutEscapes(lines[end]?.body ?? '');
+  return end !== -1 && isCommentOrBlank(last.slice(last.indexOf(quote) + 1)) ? end : -1;
 }
 
 export const isCommentOrBlank = (body: string): boolean => /^[ \t]*([#;]|$)/.test(body);

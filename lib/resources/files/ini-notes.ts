@@ -1,8 +1,9 @@
-// Finds the lines of an INI file that an edit keeps, although they may give one of its keys another value.
-// A note quotes no line, because the file may hold secrets.
+// Finds the other lines of an INI file that concern a key: those that may override it, and those that it would replace.
+// A remark quotes no line, because the file may hold secrets.
 
+import { type Fault, fault } from '../../core/faults.ts';
 import { isSameSection, lowerCase } from './ini-dialects.ts';
-import type { IniLine } from './ini-lines.ts';
+import { type IniLine, valueOf } from './ini-lines.ts';
 import { findKeyLines, type IniEdit, parseForEdit } from './ini-text.ts';
 import { fromByteString } from './text-lines.ts';
 
@@ -20,7 +21,6 @@ export function listIniNotes(text: string, edit: IniEdit): readonly string[] {
   const others = lines.filter((line) => !managed.has(line) && mayMatter(line));
   return keyLines.flatMap(({ key, own }) => {
     const name = fromByteString(key);
-    const last = own.at(-1)?.number ?? 0;
     return [
       ...describe(
         others.filter((line) => isUnclear(line, key, edit)),
@@ -32,11 +32,79 @@ export function listIniNotes(text: string, edit: IniEdit): readonly string[] {
           `${where} has ${name} or its section in another spelling, which the program may read as the same; if it does, use the file's spelling`,
       ),
       ...describe(
-        others.filter((line) => (line.number ?? 0) > last && overrides(line, key, edit)),
-        (where) => `${where} also sets ${name}, and the program reads it last; remove the key there`,
+        others.filter((line) => own.length === 0 && overrides(line, key, edit)),
+        (where) => `${where} still sets ${name}, and the program reads it too; remove the key there`,
       ),
     ];
   });
+}
+
+/** Returns a fault for each key to which a later section gives another value. */
+export function listOverrides(path: string, text: string, edit: IniEdit): readonly Fault[] {
+  const lines = parseForEdit(text, edit);
+  return [...edit.values.keys()].flatMap((key) => {
+    const own = findKeyLines(lines, key, edit).at(-1);
+    const winner = lines.findLast((line) => line === own || overrides(line, key, edit));
+    if (own === undefined || winner === undefined || toComparable(winner) === toComparable(own)) return [];
+
+    const section = winner.section === undefined ? '' : ` in [${fromByteString(winner.section)}]`;
+    return fault('ini-other-lines', {
+      message: `line ${winner.number} of ${path} gives ${fromByteString(key)} another value${section}, and the program reads it last`,
+      fix: 'set `section` to that section, or remove the key there with `null`',
+    });
+  });
+}
+
+/** Leaves out what PHP, MySQL and git ignore in a value: a comment, quotes, and the spelling of a boolean or a unit. */
+function toComparable(line: IniLine): string {
+  const value = line.role === 'header' ? line.body.replace(/^.*?\][^=]*=?[ \t]*/, '') : (valueOf(line) ?? 'on');
+  return value
+    .replace(/^(["'])(.*)\1.*$|[ \t]+[#;].*$/, '$2')
+    .replace(/^(?:on|true|yes)$/i, '1')
+    .replace(/^(?:off|false|no)$/i, '0')
+    .replace(/^\d+[KMG]$/, lowerCase);
+}
+
+/**
+ * Returns a fault for each key of `singles` whose value would replace lines that the program may use together.
+ * @param singles - the keys that have one value instead of a list
+ */
+export function listRepeatedKeys(
+  path: string,
+  text: string,
+  edit: IniEdit,
+  singles: readonly string[],
+): readonly Fault[] {
+  const lines = parseForEdit(text, edit);
+  return singles.flatMap((key) => {
+    const own = findKeyLines(lines, key, edit);
+    if (!losesValues(key, own, edit)) return [];
+
+    const name = fromByteString(key);
+    return fault('ini-repeated-key', {
+      message: `one value for ${name} would replace what ${path} has in ${formatLines(own)}, which the program may use beside it`,
+      fix: `give ${name} a list of all the values that it must have; a list with one value removes the others`,
+    });
+  });
+}
+
+function losesValues(key: string, own: readonly IniLine[], { values, dialect }: IniEdit): boolean {
+  const current = new Set(own.map(toComparable));
+  if (/^(zend_)?extension$/.test(key) && dialect.cumulativeKeys?.test(key) === true) {
+    const wanted = extensionName(values.get(key)?.[0] ?? '');
+    return [...current].some((value) => extensionName(value) !== wanted);
+  }
+  // An indented assignment of a shell is in a branch or a function.
+  if (dialect.isShell === true) return own.length > 1 && own.some(({ body }) => /^[ \t]/.test(body));
+  return current.size > 1 && (dialect.cumulativeKeys?.test(key) ?? true);
+}
+
+/** PHP loads an extension by its name or by its path. */
+const extensionName = (value: string): string => value.replaceAll(/^.*\/|["']|\.so\b/g, '');
+
+export function formatLines(lines: readonly IniLine[]): string {
+  const numbers = lines.map(({ number }) => number).join(', ');
+  return lines.length === 1 ? `line ${numbers}` : `the lines ${numbers}`;
 }
 
 function describe(lines: readonly IniLine[], format: (where: string) => string): readonly string[] {
@@ -55,9 +123,6 @@ function isOtherSpelling(line: IniLine, key: string, { section, dialect }: IniEd
   return !isExact && foldLoosely(line.key) === foldLoosely(key) && foldLoosely(line.section) === foldLoosely(section);
 }
 
-/** PHP loads an extension for each line of these keys. */
-const isCumulative = (key: string): boolean => /^(zend_)?extension$/.test(key);
-
 function overrides(line: IniLine, key: string, { section, dialect }: IniEdit): boolean {
   const { foldKey = String, joinedSections } = dialect;
   if (line.role === 'header') {
@@ -65,7 +130,7 @@ function overrides(line: IniLine, key: string, { section, dialect }: IniEdit): b
     const name = /\][ \t]*([\w-]+)[ \t]*(?:=|$)/.exec(line.body)?.[1];
     return name !== undefined && foldKey(name) === foldKey(key) && isSameSection(dialect, line.section, section);
   }
-  if (joinedSections === undefined || line.role !== 'key' || isCumulative(key)) return false;
+  if (joinedSections === undefined || line.role !== 'key' || dialect.cumulativeKeys?.test(key) === true) return false;
   return (
     foldKey(line.key ?? '') === foldKey(key) && [section, line.section].every((name) => joinedSections.test(name ?? ''))
   );

@@ -2,6 +2,7 @@
 
 import { type Dialect, isSameSection } from './ini-dialects.ts';
 import { type IniLine, indentOf, isAssignment, isCommentOrBlank, parseIniLines, trim } from './ini-lines.ts';
+import { parseVariables, withVariable } from './ini-shell.ts';
 import { afterMark, joinLines, withoutMark } from './text-lines.ts';
 
 /** `null` stands for the key without a value. An empty list removes the key. */
@@ -25,13 +26,17 @@ export type Obstacle =
   | { readonly reason: 'unclear'; readonly number: number; readonly key: string }
   /** The value above the line would include it, or no longer. `number` is undefined for a new line. */
   | { readonly reason: 'reinterpreted'; readonly number: number | undefined }
+  /** See `IniLine.problem`. */
+  | { readonly reason: 'open quote' | 'more than a value'; readonly number: number | undefined }
   /** All lines end in CR, so the file would be read as one line. */
   | { readonly reason: 'lone CR' };
 
 const hasOnlyCrEndings = (text: string): boolean => !text.includes('\n') && /\r[^\r]/.test(text);
 
 export const parseForEdit = (text: string, { values, dialect }: IniEdit): readonly IniLine[] =>
-  parseIniLines(withoutMark(text), dialect, (key, value) => values.get(key)?.includes(value) === true);
+  dialect.isShell === true
+    ? parseVariables(withoutMark(text), dialect.continuation !== 'none')
+    : parseIniLines(withoutMark(text), dialect, (key, value) => values.get(key)?.includes(value) === true);
 
 /** Gives each key of the section exactly these values, in order. Pure and idempotent. */
 export function withIniValues(text: string, edit: IniEdit): EditedIni {
@@ -44,9 +49,18 @@ export function withIniValues(text: string, edit: IniEdit): EditedIni {
     after.map((line, i) => (line.end === '' && isTerminated(line, i) ? { ...line, end: eol } : line)),
   );
   const obstacle =
+    findDamagedLine(before, after) ??
     (edit.dialect.continuation === undefined ? findStrandedLine(before, after) : undefined) ??
     findReinterpretedLine(after, parseForEdit(edited, edit));
   return obstacle === undefined ? { text: afterMark(text, () => edited) } : { text, obstacle };
+}
+
+/** A line with a problem may stay as it is, unless its quote is still open at the end of the file. */
+function findDamagedLine(before: readonly IniLine[], after: readonly IniLine[]): Obstacle | undefined {
+  const isKept = ({ number, body }: IniLine): boolean =>
+    after.some((line) => line.number === number && line.body === body);
+  const line = before.find((each) => each.problem === 'open quote' || (each.problem !== undefined && !isKept(each)));
+  return line?.problem && { reason: line.problem, number: line.number };
 }
 
 /** Finds a line that stays although the key whose value it may continue is removed. It would join the key above. */
@@ -93,7 +107,12 @@ export function findKeyLines(lines: readonly IniLine[], key: string, edit: IniEd
   );
   const last = found.at(-1);
   // Other spellings above the line that wins have no effect, and removing them would restart a service for nothing.
-  const wins = last !== undefined && isExact(last) && list.length === 1 && dialect.rejectsDuplicates !== true;
+  const wins =
+    last !== undefined &&
+    isExact(last) &&
+    list.length === 1 &&
+    dialect.rejectsDuplicates !== true &&
+    dialect.isShell !== true;
   return wins ? found.filter(isExact) : found;
 }
 
@@ -112,7 +131,12 @@ function withKey(lines: readonly IniLine[], key: string, list: IniValues, edit: 
       continue;
     }
     const value = list[used++];
-    if (value !== undefined) anchor = updated.push({ ...line, body: withValue(line, key, value, separator) }) - 1;
+    if (value === undefined) continue;
+    const body =
+      dialect.isShell === true && separator === '=' && value !== null
+        ? withVariable(line, value, key, [...own])
+        : undefined;
+    anchor = updated.push({ ...line, body: body ?? withValue(line, key, value, separator) }) - 1;
   }
   if (used >= list.length) return updated;
   const end = used > 0 ? anchor : findEnd(updated, edit);

@@ -1,15 +1,24 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { refuseFault } from '../../core/faults.ts';
 import { isSecret, reveal, type Secret } from '../../core/secret.ts';
 import { extendBatchable } from '../batched-write.ts';
-import type { Resource } from '../contract.ts';
+import type { Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { notesFrom, type Remark, remarksOf, withId } from '../note-ids.ts';
 import type { Validator } from './atomic-write.ts';
 import { editResource, type TextState, textOf } from './edit.ts';
 import { dialectOf } from './ini-dialects.ts';
-import { continuationFix, listIniNotes } from './ini-notes.ts';
-import { isShellStyle, listSpacingNotes } from './ini-shell.ts';
-import { type EditedIni, type IniEdit, parseForEdit, withIniValues, withoutIniSection } from './ini-text.ts';
+import { continuationFix, formatLines, listIniNotes, listOverrides, listRepeatedKeys } from './ini-notes.ts';
+import { type DeclaredKeys, isRespelling, planIniEdit } from './ini-plan.ts';
+import {
+  type EditedIni,
+  findKeyLines,
+  type IniEdit,
+  parseForEdit,
+  withIniValues,
+  withoutIniSection,
+} from './ini-text.ts';
+import type { DeclaredValue } from './ini-values.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { fromByteString, toByteString } from './text-lines.ts';
@@ -19,7 +28,10 @@ export type IniValue = string | number | boolean | Secret<string>;
 export interface IniOptions {
   /** The name between the brackets. Default: the keys above the first section. */
   readonly section?: string;
-  /** The keys to manage. A list repeats the key, `true` is written as `true`, and `null` removes the key. */
+  /**
+   * The keys to manage. A list repeats the key, `true` is written as `true`, and `null` removes the key. A value gets the
+   * quotes that a recognized program needs, unless it has them.
+   */
   readonly values: Readonly<Record<string, IniValue | readonly IniValue[] | null>>;
   /** Keys to write without a value, such as `skip-name-resolve` in my.cnf. */
   readonly bareKeys?: readonly string[];
@@ -44,7 +56,7 @@ export interface IniOptions {
  * @throws BadInput for a section, key or value that would not read back as written
  * @example
  * ```ts
- * await ensure(ini('/etc/mysql/my.cnf', { section: 'mysqld', values: { max_connections: 500 } }));
+ * await ensure(ini('/etc/mysql/mariadb.conf.d/50-server.cnf', { section: 'mysqld', values: { max_connections: 500 } }));
  * ```
  */
 export function ini(path: string, options: IniOptions): Resource<TextState> {
@@ -54,34 +66,23 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   checkContinuation(path, options.continuation);
   validateOwnership({ mode });
 
-  const lists = Object.entries(options.values).map(
-    ([key, value]) => [key, value === null ? [] : [value].flat()] as const,
-  );
+  const values = parseValues(path, options);
   const keys = [...Object.keys(options.values), ...bareKeys];
-  if (keys.length === 0) throw badInput(`ini ${path}: values is empty`, { fix: 'list at least one key' });
-  const repeated = keys.find((key, i) => keys.indexOf(key) !== i);
-  if (repeated !== undefined)
-    throw badInput(`ini ${path}: ${repeated} is listed twice`, { fix: 'list it once, in values or in bareKeys' });
-  const values = new Map<string, readonly (string | null)[]>([
-    ...lists.map(([key, list]) => [formatKey(path, key), list.map((value) => formatValue(path, key, value))] as const),
-    ...bareKeys.map((key) => [formatKey(path, key), [null]] as const),
-  ]);
 
-  const hasSecret = lists.some(([, list]) => list.some((value) => isSecret(value)));
-  const sectionBytes = section === undefined ? undefined : toByteString(section);
+  const hasSecret = [...values.values()].flat().some((value) => value?.isSecret === true);
   const name = `${section === undefined ? '' : `[${section}] `}${keys.join(', ')}`;
-  const edit: IniEdit = {
-    section: sectionBytes,
+  const declared: DeclaredKeys = {
+    path,
+    section,
     values,
-    separator,
-    dialect: dialectOf(path, section, options.continuation),
+    separator: options.separator,
+    continuation: options.continuation,
   };
-
-  const isForShell = (text: string): boolean =>
-    section === undefined &&
-    options.separator === undefined &&
-    isShellStyle(path, parseForEdit(text, edit), [...values.keys()]);
-  const apply = (text: string): EditedIni => withIniValues(text, isForShell(text) ? { ...edit, separator: '=' } : edit);
+  const singles = Object.entries(options.values)
+    .filter(([, value]) => value !== null && !Array.isArray(value))
+    .map(([key]) => toByteString(key));
+  const texts = [...values].map(([key, list]) => [key, list.map((value) => value?.text ?? null)]);
+  const apply = (text: string): EditedIni => withIniValues(text, planIniEdit(text, declared).edit);
 
   const resource = editResource('ini', path, name, {
     action: 'write keys',
@@ -92,20 +93,72 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
     isSecret: hasSecret,
     touchesOtherValues: true,
     replacesLines: true,
-    evidence: evidenceOf([section, [...values]], [absolutePath('ini', path)]),
+    evidence: evidenceOf([section, texts], [absolutePath('ini', path)]),
   });
 
-  const notes = (state: TextState): readonly Remark[] => [
-    ...remarksOf(resource.probe, state),
-    ...withId(
-      'ini-other-lines',
-      listIniNotes(textOf(state), edit).map((note) => `ini ${path}: ${note}`),
-    ),
-    ...listSpacingNotes(path, isForShell(textOf(state)) ? parseForEdit(textOf(state), edit) : []),
-  ];
   return extendBatchable(resource, {
-    probe: { ...resource.probe, ...notesFrom(notes) },
-    refuse: (state) => resource.refuse?.(state) ?? obstacleError(path, apply(textOf(state))),
+    probe: {
+      ...resource.probe,
+      ...notesFrom((state: TextState) => [
+        ...remarksOf(resource.probe, state),
+        ...listRemarks(textOf(state), declared),
+      ]),
+      // The declared values are the same, so the operator decides when a running program reads the file again.
+      notifies: (state) =>
+        !isRespelling(textOf(state), declared) || (state.type === 'file' && state.mode !== (mode ?? state.mode)),
+    },
+    diff(state, prior) {
+      const changes = resource.diff(state, prior);
+      return changes.length === 0 ? changes : [...changes, ...listDetails(textOf(state), declared)];
+    },
+    refuse(state) {
+      const text = textOf(state);
+      const { edit, faults } = planIniEdit(text, declared);
+      const error = resource.refuse?.(state) ?? obstacleError(path, withIniValues(text, edit));
+      return error ?? [...faults, ...listRepeatedKeys(path, text, edit, singles)].map(refuseFault).find(Boolean);
+    },
+  });
+}
+
+function parseValues(path: string, options: IniOptions): DeclaredKeys['values'] {
+  const { bareKeys = [] } = options;
+  const lists = Object.entries(options.values).map(
+    ([key, value]) => [key, value === null ? [] : [value].flat()] as const,
+  );
+  const keys = [...Object.keys(options.values), ...bareKeys];
+  if (keys.length === 0) throw badInput(`ini ${path}: values is empty`, { fix: 'list at least one key' });
+  const repeated = keys.find((key, i) => keys.indexOf(key) !== i);
+  if (repeated !== undefined)
+    throw badInput(`ini ${path}: ${repeated} is listed twice`, { fix: 'list it once, in values or in bareKeys' });
+  return new Map<string, readonly (DeclaredValue | null)[]>([
+    ...lists.map(([key, list]) => [formatKey(path, key), list.map((value) => formatValue(path, key, value))] as const),
+    ...bareKeys.map((key) => [formatKey(path, key), [null]] as const),
+  ]);
+}
+
+function listRemarks(text: string, declared: DeclaredKeys): readonly Remark[] {
+  const { path } = declared;
+  const { edit } = planIniEdit(text, declared);
+  const notes = listIniNotes(text, edit).map((note) => `ini ${path}: ${note}`);
+  return [...withId('ini-other-lines', notes), ...listOverrides(path, withIniValues(text, edit).text, edit)];
+}
+
+/** Lists what the change line would not show: the surplus lines of a key, and a change that no handler follows. */
+function listDetails(text: string, declared: DeclaredKeys): readonly Change[] {
+  const { edit } = planIniEdit(text, declared);
+  const isRespelled = isRespelling(text, declared) && withIniValues(text, edit).text !== text;
+  return [
+    ...describeRemovals(text, edit),
+    ...(isRespelled ? ['correct the spelling only (restart the program yourself)'] : []),
+  ].map((path) => ({ path, isDetail: true }));
+}
+
+function describeRemovals(text: string, edit: IniEdit): readonly string[] {
+  const lines = parseForEdit(text, edit);
+  return [...edit.values].flatMap(([key, list]) => {
+    const own = findKeyLines(lines, key, edit);
+    const surplus = own.length > 1 ? own.slice(list.length) : [];
+    return surplus.length === 0 ? [] : `remove ${fromByteString(key)} in ${formatLines(surplus)}`;
   });
 }
 
@@ -115,6 +168,16 @@ function obstacleError(path: string, { obstacle }: EditedIni): KonvergeError | u
   if (obstacle.reason === 'lone CR')
     return refused(`${path} has lines that end in a lone CR`, { fix: 'convert the line endings to LF or CRLF' });
   const line = obstacle.number === undefined ? 'a new line' : `line ${obstacle.number}`;
+  if (obstacle.reason === 'open quote') {
+    return refused(`${line} of ${path} has a quote that is never closed`, {
+      fix: "correct that line, or set continuation: 'none' if the file's reader knows no quotes",
+    });
+  }
+  if (obstacle.reason === 'more than a value') {
+    return refused(`${line} of ${path} has more than one assignment, or an open quote`, {
+      fix: "put each variable on a line of its own, or set continuation: 'none' if the value is the rest of the line",
+    });
+  }
   if (obstacle.reason === 'unclear') {
     const key = fromByteString(obstacle.key);
     return refused(`${line} of ${path} may be a key, or part of the value of ${key} that is to be removed`, {
@@ -177,10 +240,10 @@ function formatKey(path: string, key: string): string {
   });
 }
 
-function formatValue(path: string, key: string, value: IniValue): string {
+function formatValue(path: string, key: string, value: IniValue): DeclaredValue {
   const plain = isSecret<string>(value) ? reveal(value) : value;
   const isScalar = typeof plain === 'string' || typeof plain === 'boolean' || Number.isFinite(plain);
-  if (isScalar && isTrimmedLine(String(plain))) return toByteString(String(plain));
+  if (isScalar && isTrimmedLine(String(plain))) return { text: toByteString(String(plain)), isSecret: isSecret(value) };
   throw badInput(`ini ${path}: the value of ${key} is missing, has several lines, or starts or ends with a space`, {
     fix: 'use one line, with the quotes that the program expects; null removes the key',
   });

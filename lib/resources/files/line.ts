@@ -1,31 +1,24 @@
 import { hash } from 'node:crypto';
 import { formatCount } from '../../core/count.ts';
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
-import { fault, reportFault } from '../../core/faults.ts';
+import { fault, refuseFault, reportFault } from '../../core/faults.ts';
 import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
-import { isContinued, listContextNotes } from './line-context.ts';
+import { isActive } from './line-blocks.ts';
+import { findJoinedLine, isContinued } from './line-context.ts';
+import { isMeantGlobally, keyOf, type LinePlan, planLine, withLine } from './line-placement.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
-import {
-  afterMark,
-  insertLines,
-  joinLines,
-  lineMatcher,
-  splitLines,
-  type TextLine,
-  toByteString,
-  withoutMark,
-} from './text-lines.ts';
+import { type DeclaredPart, withSshdFaults } from './sshd-settings.ts';
+import { insertLines, lineMatcher, splitLines, type TextLine, toByteString, withoutMark } from './text-lines.ts';
 
 export interface LineOptions extends PartOptions {
   /** The full line, without a line ending. */
   readonly line: string;
   /**
-   * Selects the line to replace; `.` matches any character. Multiple matches collapse into one line at the position of
-   * the first. No other line can then override it, and it stays in the global section of files such as sshd_config,
-   * before any `Match`.
+   * Selects the line to replace; `.` matches any character. The matches in one block of the file collapse into one line
+   * at the position of the first, so that no other line can override it. Those in other blocks stay.
    */
   readonly match?: RegExp;
   /**
@@ -33,7 +26,10 @@ export interface LineOptions extends PartOptions {
    * acts as `all`, but removing the active lines of other keys is then a fault.
    */
   readonly replace?: 'all' | 'first' | 'last';
-  /** Inserts a new line below the last match. Default: at the end of the file. */
+  /**
+   * Inserts a new line below the last match, and names the block that is searched. Default: at the end of the file, or
+   * above the first `Match` of sshd's files.
+   */
   readonly after?: RegExp;
   /**
    * Keeps the line above the first match, such as `/^Match /` in sshd_config. That line and everything below it is left
@@ -43,20 +39,71 @@ export interface LineOptions extends PartOptions {
 }
 
 /**
- * Ensures that the file contains `line` exactly once. Other lines, line endings (including CRLF), the owner and mode
- * are preserved. By default no other line matches `match`, so it does not matter whether the program uses the first
- * or the last. A symlink is refused.
+ * Ensures that one block of the file contains `line` exactly once. Other lines, line endings (including CRLF), the
+ * owner and mode are preserved. By default no other line of that block matches `match`, so it does not matter whether
+ * the program uses the first or the last. A symlink is refused.
  * @throws BadInput if `line` contains a line break
  * @example
  * ```ts
- * await ensure(
- *   line('/etc/ssh/sshd_config', { line: 'X11Forwarding no', match: /^X11Forwarding /, before: /^Match / }),
- * );
+ * await ensure(line('/etc/ssh/sshd_config', { line: 'X11Forwarding no', match: /^X11Forwarding / }));
  * ```
  */
 export function line(path: string, options: LineOptions): Resource<TextState> {
   const { line: desired, mode } = options;
   validateOwnership({ mode });
+  checkOptions(path, options);
+
+  const body = toByteString(desired);
+  const target = absolutePath('line', path);
+  const placement = { ...options, path: target };
+  const place = (text: string): string => withLine(text, body, placement);
+  const resource = editResource('line', path, desired, {
+    traits: { hasOneContent: true },
+    action: 'write line',
+    edit: place,
+    create: options.create === true ? (mode ?? 0o644) : undefined,
+    mode,
+    validate: options.validate,
+    replacesLines: true,
+    addsText: true,
+    placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
+    evidence: { paths: [target], digest: hash('sha256', desired) },
+  });
+
+  const linesOf = (state: TextState): readonly TextLine[] => splitLines(withoutMark(textOf(state)));
+  const findPart = (state: TextState): DeclaredPart => {
+    const lines = linesOf(state);
+    const indexes = planLine(lines, body, placement).replaced.filter((index) => lines[index]?.body === body);
+    const isGlobal = options.after === undefined && isMeantGlobally(body, placement);
+    return { bodies: lines.map((current) => current.body), indexes, global: isGlobal ? indexes[0] : undefined };
+  };
+
+  return extendBatchable(resource, {
+    probe: withSshdFaults(resource.probe, target, findPart),
+    diff(state, ...rest) {
+      const changes = resource.diff(state, ...rest);
+      const removed = changes.length === 0 ? 0 : planLine(linesOf(state), body, placement).replaced.length - 1;
+      return removed > 0
+        ? [...changes, { path: `remove ${formatCount(removed, 'other matching line')}`, isDetail: true }]
+        : changes;
+    },
+    refuse(state) {
+      const lines = linesOf(state);
+      const edit = { path, lines, desired: body, options, ...planLine(lines, body, placement) };
+      const error =
+        resource.refuse?.(state) ??
+        ambiguityError(edit) ??
+        continuedLineError(edit) ??
+        joinedLineError(edit) ??
+        mergedBlocksError(path, textOf(state), place);
+      if (error === undefined && options.replace === undefined) reportOtherKeys(edit);
+      return error;
+    },
+  });
+}
+
+function checkOptions(path: string, options: LineOptions): void {
+  const { line: desired } = options;
   if (/[\r\n\0]/.test(desired))
     throw badInput(`line ${path}: ${JSON.stringify(desired)} is not a single line`, {
       fix: 'use block() for multiple lines',
@@ -72,78 +119,50 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
     throw badInput(`line ${path}: \`replace\` is ${JSON.stringify(options.replace)}`, {
       fix: "write 'all', 'first' or 'last'",
     });
+}
 
-  const body = toByteString(desired);
-  const resource = editResource('line', path, desired, {
-    traits: { hasOneContent: true },
-    action: 'write line',
-    edit: (before) => withLine(before, body, options),
-    create: options.create === true ? (mode ?? 0o644) : undefined,
-    mode,
-    validate: options.validate,
-    replacesLines: true,
-    addsText: true,
-    placement: (options.after ?? options.before) && `${options.after} ${options.before}`,
-    evidence: { paths: [absolutePath('line', path)], digest: hash('sha256', desired) },
-  });
+/** What the checks before an edit need. Their messages quote no line, because the file may hold secrets. */
+interface PlannedEdit extends LinePlan {
+  readonly path: string;
+  readonly lines: readonly TextLine[];
+  readonly desired: string;
+  readonly options: LineOptions;
+}
 
-  const linesOf = (state: TextState): readonly TextLine[] => splitLines(withoutMark(textOf(state)));
-  const notes = (state: TextState): readonly string[] => {
-    // With `after`, the author has chosen what is above the line.
-    const lines = options.after === undefined ? linesOf(state) : [];
-    const index = lines.findIndex((current) => current.body === body);
-    return index === -1 ? [] : listContextNotes(path, lines, index, index).map((note) => `line ${path}: ${note}`);
-  };
-
-  return extendBatchable(resource, {
-    probe: { ...resource.probe, notes },
-    diff(state, ...rest) {
-      const removed = listReplaced(linesOf(state), body, options).length - 1;
-      const changes = resource.diff(state, ...rest);
-      return removed > 0
-        ? [...changes, { path: `remove ${formatCount(removed, 'other matching line')}`, isDetail: true }]
-        : changes;
-    },
-    refuse(state) {
-      const lines = linesOf(state);
-      const error = resource.refuse?.(state) ?? continuedLineError(path, lines, body, options);
-      if (error === undefined && options.replace === undefined) reportOtherKeys(path, lines, body, options);
-      return error;
-    },
+function ambiguityError({ path, ambiguous }: PlannedEdit): KonvergeError | undefined {
+  if (ambiguous.length === 0) return undefined;
+  return refused(`the lines ${ambiguous.map((index) => index + 1).join(', ')} of ${path} match, in different blocks`, {
+    fix: "name the block with `after` or `before`, or set replace: 'first' or 'last'; edit() changes every block",
   });
 }
 
-const isActive = (body: string): boolean => !/^\s*(?:[#;]|\/\/|$)/.test(body);
+/** The next run would then edit the lines of what is now another block. */
+function mergedBlocksError(path: string, text: string, edit: (text: string) => string): KonvergeError | undefined {
+  const after = edit(text);
+  if (after === text || edit(after) === after) return undefined;
+  return refused(`the line would change where the blocks of ${path} start and end`, {
+    fix: 'indent it like the line that it replaces, or make `match` more specific',
+  });
+}
 
-/** Returns `ssl` for `ssl = on`, `SSL on` and `#ssl: on`. A word such as `export` is not the key. */
-const keyOf = (body: string): string | undefined =>
-  /^[\s#;]*(?:(?:export|alias|set|setenv|define)\s+)?([^\s=:]*)/.exec(body.toLowerCase())?.[1];
-
-/** A single match with another key is a renamed setting. The message quotes no line, because the file may hold secrets. */
-function reportOtherKeys(path: string, lines: readonly TextLine[], desired: string, placement: Placement): void {
-  const replaced = listReplaced(lines, desired, placement);
+/** A single match with another key is a renamed setting. */
+function reportOtherKeys({ path, lines, desired, options, replaced }: PlannedEdit): void {
   const hasOtherKey = (body = ''): boolean => isActive(body) && keyOf(body) !== keyOf(desired);
   const numbers = replaced.filter((index) => hasOtherKey(lines[index]?.body)).map((index) => index + 1);
   if (replaced.length < 2 || numbers.length === 0) return;
   reportFault(
     fault('line-removes-other-keys', {
-      message: `line ${path}: ${placement.match} also removes ${formatCount(numbers.length, 'active line')} with another key, starting at line ${numbers[0]}`,
+      message: `line ${path}: ${options.match} also removes ${formatCount(numbers.length, 'active line')} with another key, starting at line ${numbers[0]}`,
       fix: "make `match` end after the key; or set replace: 'last' to replace only the last match, as Ansible does, or replace: 'all' to remove the lines",
     }),
   );
 }
 
 /** The rest of a continued line would become a line of its own, which a shell would run as a command. */
-function continuedLineError(
-  path: string,
-  lines: readonly TextLine[],
-  desired: string,
-  placement: Placement,
-): KonvergeError | undefined {
-  if (placement.match === undefined || desired.endsWith('\\')) return undefined;
-  const replaced = new Set(listReplaced(lines, desired, placement));
-  const index = [...replaced].find(
-    (i) => isContinued(lines[i]?.body ?? '') && (lines[i + 1]?.body.trim() ?? '') !== '' && !replaced.has(i + 1),
+function continuedLineError({ path, lines, desired, options, replaced }: PlannedEdit): KonvergeError | undefined {
+  if (options.match === undefined || desired.endsWith('\\')) return undefined;
+  const index = replaced.find(
+    (i) => isContinued(lines[i]?.body ?? '') && (lines[i + 1]?.body.trim() ?? '') !== '' && !replaced.includes(i + 1),
   );
   if (index === undefined) return undefined;
   return refused(`line ${index + 1} of ${path} ends in a backslash, and replacing it would leave its rest behind`, {
@@ -151,40 +170,19 @@ function continuedLineError(
   });
 }
 
-/** Returns `text` with the desired line. Both are byte strings. Pure and idempotent. */
-export const withLine = (text: string, desired: string, placement: Placement): string =>
-  afterMark(text, (rest) => joinLines(placeLine(splitLines(rest), desired, placement)));
+/** Concerns a line that is or was appended. With `after`, or a match further up, the author has chosen the place. */
+function joinedLineError({
+  path,
+  lines,
+  desired,
+  options,
+  replaced,
+  position,
+}: PlannedEdit): KonvergeError | undefined {
+  const [index] = replaced;
+  const wasAppended = index === position - 1 && lines[index]?.body === desired;
+  if (options.after !== undefined || (index !== undefined && !wasAppended)) return undefined;
 
-type Placement = Pick<LineOptions, 'match' | 'replace' | 'after' | 'before'>;
-
-function selectSearched(lines: readonly TextLine[], { before }: Placement): readonly TextLine[] {
-  const end = lines.findIndex(lineMatcher(before));
-  return end === -1 ? lines : lines.slice(0, end);
-}
-
-/** Returns the index of the line that becomes the desired one, and then those of the lines to remove. */
-function listReplaced(all: readonly TextLine[], desired: string, placement: Placement): readonly number[] {
-  const { match, replace = 'all' } = placement;
-  const lines = selectSearched(all, placement);
-  const find = (test: (current: TextLine) => boolean): readonly number[] =>
-    lines.flatMap((current, index) => (test(current) ? [index] : []));
-  const matching = find(lineMatcher(match));
-  const equal = find(({ body }) => body === desired);
-  if (replace === 'all') return [...new Set([...matching, ...equal])];
-  // A line that does not match its own pattern would otherwise replace one more match in each run.
-  const candidates = equal.some((index) => !matching.includes(index)) ? equal : matching;
-  return replace === 'first' ? candidates.slice(0, 1) : candidates.slice(-1);
-}
-
-function placeLine(lines: readonly TextLine[], desired: string, placement: Placement): readonly TextLine[] {
-  const [position, ...others] = listReplaced(lines, desired, placement);
-  if (position === undefined) {
-    const searched = selectSearched(lines, placement);
-    const anchor = searched.findLastIndex(lineMatcher(placement.after));
-    return insertLines(lines, anchor === -1 ? searched.length : anchor + 1, [desired]);
-  }
-  const removed = new Set(others);
-  return lines
-    .map((current, index) => (index === position ? { body: desired, end: current.end } : current))
-    .filter((_, index) => !removed.has(index));
+  const joined = findJoinedLine(path, insertLines(lines, index ?? position, [desired]), index ?? position);
+  return joined && refuseFault(joined);
 }

@@ -3,8 +3,7 @@
 import { describe, expect, it } from 'vitest';
 import * as k from '../../../lib/index.ts';
 import { shells } from '../../support/resource-harness.ts';
-import { sandbox } from '../../support/sandbox.ts';
-import { accountFolders, expectFailure, machine } from './machine.ts';
+import { expectFailure, machine } from './machine.ts';
 
 const { sh } = k;
 const notes = (...texts: string[]) => texts.map((text) => expect.stringContaining(text));

@@ -154,9 +154,6 @@ it.each<[string, string, IniOptions['values'], string, string]>([
 it.each<[string, string, string, string]>([
   ['/x', 's', '[s]\nk = new\nK = old\n', 'line 3 has k or its section in another spelling'],
   ['/x', 's', '[s]\nk = new\n[S]\nk = old\nK = old\n', 'each of the lines 4, 5 has k or its section'],
-  ['/etc/php/8.2/cli/php.ini', 'PHP', '[PHP]\nk = new\n[ffi]\nk = old\n[PATH=/a]\nk = 1\n', 'line 4 also sets k'],
-  ['/my.cnf', 'mysqld', '[server]\nk=0\n[mysqld]\nk = new\n[mariadb]\nk = old\n[client]\nk=1\n', 'line 6 also sets k'],
-  ['/.gitconfig', 's', '[s]\nk = new\n[s] k = old\n', 'line 3 also sets k'],
 ])('ini notes a line of %s that may win over [%s] in %j', (path, section, text, note) => {
   expect(apply(path, { ...setK, section }, text)).toEqual({ after: text, notes: [expect.stringContaining(note)] });
 });

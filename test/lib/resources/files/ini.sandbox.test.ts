@@ -150,13 +150,3 @@ it.each<[string, string, string, Partial<IniOptions>?]>([
 ])('a new key in %s with %j is %s', (path, before, added, options) => {
   expect(edited(ini(path, { values: { C: 4 }, ...options }), before)).toBe(`${before}${added}\n`);
 });
-
-it('a shell variable that has spaces stays, with a note', () => {
-  const notesOf = (options: Partial<IniOptions>, text: string) => {
-    const resource = ini('/etc/default/shop', { values: { C: 4 }, ...options });
-    expect(edited(resource, text)).toBe(text);
-    return resource.probe.notes?.(resource.probe.parse(Buffer.from(`81a4 0 0 root:root\n${text}`)));
-  };
-  expect(notesOf({}, 'A=1\nC = 4\n')).toEqual([expect.stringContaining('line 2 has a space before =')]);
-  expect([notesOf({}, 'A=1\nC=4\n'), notesOf({ separator: ' = ' }, 'A=1\nC = 4\n')]).toEqual([[], []]);
-});

@@ -2,7 +2,8 @@ import { chownSync, readFileSync, statSync, symlinkSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { editFile } from '../../../../lib/resources/files/edit.ts';
-import { line, withLine } from '../../../../lib/resources/files/line.ts';
+import { line } from '../../../../lib/resources/files/line.ts';
+import { withLine } from '../../../../lib/resources/files/line-placement.ts';
 import { converge, localWriter, noPriorChanges, probeOn, shells, tempDir } from '../../../support/resource-harness.ts';
 
 describe('withLine', () => {
@@ -21,8 +22,8 @@ describe('withLine', () => {
       'a second match inside a Match section',
       'X no\nMatch User a\nX no\n',
       'X yes',
-      { match: /^X / },
-      'X yes\nMatch User a\n',
+      { match: /^X /, path: '/etc/ssh/sshd_config' },
+      'X yes\nMatch User a\nX no\n',
     ],
     ['a lone CR in the line', 'x=a\rb\n', 'x=1', { match: /^x=.+$/ }, 'x=1\n'],
     ['a line separator in the line', 'x=a\xe2\x80\xa8b\n', 'x=1', { match: /^x=.+$/m }, 'x=1\n'],
@@ -39,7 +40,7 @@ describe('withLine', () => {
     ['insertion after the last of several matches', '[a]\n[a]\nq\n', 'x=1', { after: /^\[a\]/ }, '[a]\n[a]\nx=1\nq\n'],
     ['insertion after a last line without a newline', 'q\n[a]', 'x=1', { after: /^\[a\]/ }, 'q\n[a]\nx=1\n'],
     ['`after` without a match', 'q\n', 'x=1', { after: /^\[a\]/ }, 'q\nx=1\n'],
-    ['an existing line above the `after` match', 'x=1\n[a]\n', 'x=1', { after: /^\[a\]/ }, 'x=1\n[a]\n'],
+    ['an existing line above the `after` match', 'x=1\na=1\n', 'x=1', { after: /^a=/ }, 'x=1\na=1\n'],
     ['CRLF, new', 'a\r\nb\r\n', 'x=1', {}, 'a\r\nb\r\nx=1\r\n'],
     ['CRLF, a match', 'a\r\nx=0\r\nb\r\n', 'x=1', { match: /^x=.$/ }, 'a\r\nx=1\r\nb\r\n'],
     ['CRLF with an existing line', 'x=1\r\n', 'x=1', {}, 'x=1\r\n'],

@@ -26,13 +26,13 @@ describe.each(shells)('under %s', (shell) => {
   it('names the line that wins over line, block and file', async () => {
     const host = await sshdMachine(shell);
     await host.put(cloud, '# cloud-init\r\n\r\n  passwordauthentication=yes\r\nMaxAuthTries 9\r\n');
-    expect(await host.faults(noPasswords)).toEqual([
+    expect(await host.finalFaults(noPasswords)).toEqual([
       `sshd-setting-ignored: sshd ignores passwordauthentication in line 2 of ${main}, because line 3 of ${cloud} sets another value, and wins`,
     ]);
-    expect(await host.faults(line(main, { line: 'X11Forwarding yes' })), 'another line of that file').toEqual([]);
-    expect(await host.faults(block(main, { name: 'a', content: 'MaxAuthTries 3' }))).toEqual(losesTo(4, cloud));
-    expect(await host.faults(file(late, { content: 'UseDNS yes\nMaxAuthTries 3\n' }))).toEqual(losesTo(4, cloud));
-    expect(await host.faults(file(`${main}.d/00-own.conf`, { content: 'MaxAuthTries 3\n' }))).toEqual([]);
+    expect(await host.finalFaults(line(main, { line: 'X11Forwarding yes' })), 'another line of that file').toEqual([]);
+    expect(await host.finalFaults(block(main, { name: 'a', content: 'MaxAuthTries 3' }))).toEqual(losesTo(4, cloud));
+    expect(await host.finalFaults(file(late, { content: 'UseDNS yes\nMaxAuthTries 3\n' }))).toEqual(losesTo(4, cloud));
+    expect(await host.finalFaults(file(`${main}.d/00-own.conf`, { content: 'MaxAuthTries 3\n' }))).toEqual([]);
   });
 });
 
@@ -47,7 +47,7 @@ it.each([
 ])('%j wins over %j', async (other, own) => {
   const host = await sshdMachine();
   await host.put(cloud, `${other}\n`);
-  expect(await host.faults(line(main, { line: own }))).toEqual(losesTo(other.split('\n').length, cloud));
+  expect(await host.finalFaults(line(main, { line: own }))).toEqual(losesTo(other.split('\n').length, cloud));
 });
 
 it.each([
@@ -66,21 +66,21 @@ it.each([
 ])('%j and %j are no fault', async (other, own) => {
   const host = await sshdMachine();
   await host.put(cloud, `${other}\n`);
-  expect(await host.faults(file(late, { content: `${own}\n` }))).toEqual([]);
+  expect(await host.finalFaults(file(late, { content: `${own}\n` }))).toEqual([]);
 });
 
 it('finds an earlier line, a later Match all, a file that is not included and an invalid line', async () => {
   const host = await sshdMachine();
   await host.put(main, 'passwordauthentication\tyes\nMaxAuthTries 2\nMatch all\nMaxAuthTries 5\n');
-  expect(await host.faults(noPasswords)).toEqual(losesTo(1, main));
-  expect(await host.faults(line(main, { line: 'MaxAuthTries 2' }))).toEqual(losesTo(5, main));
+  expect(await host.finalFaults(noPasswords)).toEqual(losesTo(1, main));
+  expect(await host.finalFaults(line(main, { line: 'MaxAuthTries 2' }))).toEqual(losesTo(5, main));
 
   const port = file(late, { content: 'Port 2222\n' });
-  expect(await host.faults(port)).toEqual([expect.stringContaining('no Include above the first Match')]);
+  expect(await host.finalFaults(port)).toEqual([expect.stringContaining('no Include above the first Match')]);
   await host.put(main, `Match User ada\nInclude ${late}\n`);
-  expect(await host.faults(file(late, { content: 'X11Forwarding yes\n' })), 'for one Match').toEqual([]);
+  expect(await host.finalFaults(file(late, { content: 'X11Forwarding yes\n' })), 'for one Match').toEqual([]);
 
-  expect(await host.faults(line(main, { line: 'PermitRootLogn no' }))).toEqual([
+  expect(await host.finalFaults(line(main, { line: 'PermitRootLogn no' }))).toEqual([
     `sshd-config-invalid: sshd rejects line 1 of ${main}, so it can neither reload nor start`,
   ]);
 });
@@ -90,12 +90,12 @@ it('does not move a global line that is already below a Match', async () => {
   const text = 'Match User ada\nPasswordAuthentication no\n# BEGIN a (konverge)\nMaxAuthTries 3\n# END a (konverge)\n';
   await host.put(main, text);
   const limited = [expect.stringContaining('applies only to the Match in line 1')];
-  expect(await host.faults(noPasswords)).toEqual(limited);
-  expect(await host.faults(block(main, { name: 'a', content: 'MaxAuthTries 3' }))).toEqual(limited);
-  expect(await host.faults(line(main, { line: 'PasswordAuthentication no', after: /^Match / }))).toEqual([]);
+  expect(await host.finalFaults(noPasswords)).toEqual(limited);
+  expect(await host.finalFaults(block(main, { name: 'a', content: 'MaxAuthTries 3' }))).toEqual(limited);
+  expect(await host.finalFaults(line(main, { line: 'PasswordAuthentication no', after: /^Match / }))).toEqual([]);
   expect(await host.get(main)).toBe(text);
 
-  expect(await host.faults(line(main, { line: 'PasswordAuthentication no', before: /^Match / }))).toEqual([]);
+  expect(await host.finalFaults(line(main, { line: 'PasswordAuthentication no', before: /^Match / }))).toEqual([]);
   expect(await host.sh(sh`sshd -T`)).toContain('passwordauthentication no');
 });
 
@@ -104,7 +104,7 @@ it('keeps a secret out of the output and the arguments of sshd', async () => {
   await host.stub('sshd', 'echo "$@" >>"$MEMORY/arguments"; exec /usr/sbin/sshd "$@"');
   await host.put(cloud, 'SetEnv A=1\n');
   const own = file(late, { content: secret('SetEnv TOKEN=hunter2-long\n'), mode: 0o600 });
-  expect(await host.faults(own)).toEqual(losesTo(1, cloud));
+  expect(await host.finalFaults(own)).toEqual(losesTo(1, cloud));
   expect(JSON.stringify(await host.read(own.probe)) + (await host.sh(sh`cat "$MEMORY/arguments"`))).not.toContain(
     'hunter2',
   );
@@ -114,7 +114,7 @@ it('finds no fault on a host without sshd', async () => {
   const host = await machine('dash', await sandbox({ folders, layers: ['/usr/sbin'] }));
   await host.sh(sh`rm /usr/sbin/sshd`);
   await host.put(main, 'passwordauthentication yes\n');
-  expect(await host.faults(noPasswords)).toEqual([]);
+  expect(await host.finalFaults(noPasswords)).toEqual([]);
 });
 
 it('adds nothing to the probe of another file', () => {

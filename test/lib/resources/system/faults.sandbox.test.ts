@@ -15,13 +15,13 @@ it('sysctls fails for a misspelled key, and notes one that this host lacks or ca
   for (const key of ['vm/swappiness', 'net/ipv4/tcp_rmem', 'net/ipv4/gc_thresh1'])
     await host.put(`/proc/sys/${key}`, '1\n');
   await host.put('/proc/sys/vm/fixed', '1\n', 0o444);
-  expect(await host.faults(sysctls('90-a.conf', { 'vm.swapiness': 2 }))).toEqual([
+  expect(await host.finalFaults(sysctls('90-a.conf', { 'vm.swapiness': 2 }))).toEqual([
     'sysctl-not-set: the kernel has no parameter vm.swapiness',
   ]);
 
   const missing = ['vm.other', 'net.ipv4.tcp_mem', 'net.ipv4.gc_thresh2', 'net.bridge.a'];
   const others = sysctls('90-b.conf', Object.fromEntries(['vm.fixed', ...missing].map((key) => [key, 2])));
-  expect(await host.faults(others)).toEqual([]);
+  expect(await host.finalFaults(others)).toEqual([]);
   expect(await host.notes(others)).toEqual(
     expect.arrayContaining(containing('vm.fixed is 1 instead of 2', ...missing)),
   );
@@ -33,9 +33,9 @@ it('sysctls fails for a file that overrides a key at boot', async () => {
   await host.put('/etc/sysctl.d/10-early.conf', 'vm.a = 3\n');
   await host.put('/etc/sysctl.d/95-same.conf', 'vm.a = 0x2\n');
   const own = sysctls('90-a.conf', { 'vm.a': 2 });
-  expect(await host.faults(own)).toEqual([]);
+  expect(await host.finalFaults(own)).toEqual([]);
   await host.put('/etc/sysctl.d/99-late.conf', 'vm.a = 2\nvm/a = 4\n');
-  expect(await host.faults(own)).toEqual(
+  expect(await host.finalFaults(own)).toEqual(
     containing('sysctl-overridden: /etc/sysctl.d/99-late.conf overrides vm.a with 4'),
   );
 
@@ -47,11 +47,11 @@ it('sysctls fails for a file that overrides a key at boot', async () => {
   expect(await host.notes(last)).toEqual(
     containing('/etc/sysctl.conf overrides vm.a with 5 at each `sysctl --system`'),
   );
-  expect(await host.faults(last)).toEqual([]);
+  expect(await host.finalFaults(last)).toEqual([]);
   await host.put('/etc/ufw/ufw.conf', 'ENABLED=yes\n');
-  expect(await host.faults(last)).toEqual(containing('with 6 whenever ufw starts'));
+  expect(await host.finalFaults(last)).toEqual(containing('with 6 whenever ufw starts'));
   await host.put('/etc/default/ufw', '#IPT_SYSCTL=/etc/ufw/sysctl.conf\n');
-  expect(await host.faults(last)).toEqual([]);
+  expect(await host.finalFaults(last)).toEqual([]);
 });
 
 it("the role sysctl wins over Debian's files, and a run may remove or declare a later one", async () => {
@@ -80,7 +80,7 @@ echo kernel/built-in.ko >/lib/modules/$(uname -r)/modules.builtin`);
   // A stub with the output of kmod 30 for `modprobe -c`.
   const rules = 'blacklist a_b\\nblacklist built_in\\ninstall c /sbin/modprobe --ignore-install c\\n';
   await host.stub('modprobe', `printf '${rules}\\n# End of configuration files.\\n'`);
-  expect(await host.faults(kernelModule(['a-b', 'c', 'built_in'], { persist: 'a' }))).toEqual([
+  expect(await host.finalFaults(kernelModule(['a-b', 'c', 'built_in'], { persist: 'a' }))).toEqual([
     'module-not-loaded-at-boot: a-b is not loaded at boot, because of "blacklist a_b"',
   ]);
 });
@@ -99,17 +99,17 @@ it('mount fails for a file system that is read-only, has other options or is hid
   const tmpfs = (path: string, ...options: string[]) => mount(path, { source: 'tmpfs', type: 'tmpfs', options });
   const data = tmpfs('/srv/a b/data', 'size=2m');
   await host.ensure(tmpfs('/srv/a b/data', 'size=2m', 'noatime'));
-  expect(await host.faults(data)).toEqual([]);
+  expect(await host.finalFaults(data)).toEqual([]);
   expect(await host.sh(sh`findmnt -n -o VFS-OPTIONS '/srv/a b/data'`)).toBe('rw,relatime');
 
   await host.sh(sh`mount -o remount,size=1m '/srv/a b/data'`);
-  expect(await host.faults(data)).toEqual(containing('mount-options-differ: /srv/a b/data has size=1024k'));
+  expect(await host.finalFaults(data)).toEqual(containing('mount-options-differ: /srv/a b/data has size=1024k'));
   const entry = { source: 'tmpfs', type: 'tmpfs', options: ['size=2m'], mounted: 'any' } as const;
-  expect(await host.faults(mount('/srv/a b/data', entry))).toEqual([]);
+  expect(await host.finalFaults(mount('/srv/a b/data', entry))).toEqual([]);
 
   await host.sh(sh`mount -o remount,ro '/srv/a b/data'`);
-  expect(await host.faults(data)).toEqual(containing('mount-read-only'));
+  expect(await host.finalFaults(data)).toEqual(containing('mount-read-only'));
   await host.ensure(tmpfs('/srv/a b', 'size=50%'));
-  expect(await host.faults(data)).toEqual(containing('hidden by the later mount at /srv/a b'));
-  expect(await host.faults(tmpfs('/srv/a b/other', 'ro'))).toEqual([]);
+  expect(await host.finalFaults(data)).toEqual(containing('hidden by the later mount at /srv/a b'));
+  expect(await host.finalFaults(tmpfs('/srv/a b/other', 'ro'))).toEqual([]);
 });

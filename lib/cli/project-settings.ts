@@ -39,9 +39,10 @@ export function readProjectSettings(start: string): SettingsResult {
   const result = manifestSchema.safeParse(found === undefined ? {} : readManifest(at));
   if (!result.success) throw badInput(`${at}: ${result.error.issues[0]?.message}`, { fix });
 
-  const { id = result.data.name ?? basename(folder), accept = [], ...others } = result.data.konverge;
+  const { id, accept = [], ...others } = result.data.konverge;
+  const identity = { id: id ?? result.data.name ?? basename(folder), isDerived: id === undefined, folder };
   return {
-    settings: { accepted: accept, identity: { id, folder } },
+    settings: { accepted: accept, identity },
     unknown: Object.keys(others).map((key) => ({
       at,
       message: `this release has no setting konverge.${key}, and ignores it`,

@@ -52,6 +52,7 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
   const outputs = new Map<string, Buffer>();
   const tracker = createDeclarationTracker({
     ...describeOwner(run, settings.identity.id, settings.identity.folder),
+    hasDerivedId: settings.identity.isDerived,
     check: run.flags.check,
     emit,
     read: (host) => probe.parse(outputs.get(host) ?? Buffer.alloc(0)),

@@ -17,8 +17,16 @@ export interface Project {
 export interface ProjectSettings {
   /** The ids of the notes and faults that are not reported, each alone or as `HOST: ID`. */
   readonly accepted: readonly string[];
-  /** Hosts record under this id what the project declares. `folder` is the project's root. */
-  readonly identity?: { readonly id: string; readonly folder: string } | undefined;
+  readonly identity?: ProjectIdentity | undefined;
+}
+
+interface ProjectIdentity {
+  /** Hosts record under this id what the project declares. */
+  readonly id: string;
+  /** Set if package.json has no id, so that this is the name of the package or the folder. */
+  readonly isDerived: boolean;
+  /** The project's root. */
+  readonly folder: string;
 }
 
 export class Run {

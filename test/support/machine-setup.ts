@@ -24,6 +24,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/mariadb': 'mariadb-client-core',
   '/usr/bin/openssl': 'openssl',
   '/usr/bin/pebble': 'pebble',
+  '/usr/bin/php': 'php-cli',
   '/usr/bin/podman': 'podman',
   '/usr/bin/podman-compose': 'podman-compose',
   '/usr/bin/python3': 'python3',

@@ -30,6 +30,8 @@ export interface RecordOptions {
   readonly owner: Omit<Owner, 'host'>;
   /** Whether the project no longer has this playbook, inventory or host. */
   readonly isGone: (other: Owner) => boolean;
+  /** Set if the project's id is only its name, which another project may have too. */
+  readonly hasDerivedId?: boolean;
   readonly check: boolean;
   readonly emit: Emit;
   /** Returns the records of all playbooks on a connected host, by name. */
@@ -127,7 +129,11 @@ export class HostRecord {
     for (const { entry, presence } of found) if (presence.state === 'absent') entries.delete(subjectKey(entry));
 
     const remaining = found.filter(({ entry }) => entries.has(subjectKey(entry)) && !absentKeys.has(subjectKey(entry)));
-    return describeLeftovers(this.#owner.host, remaining, { declared, absentKeys });
+    return describeLeftovers(this.#owner.host, remaining, {
+      declared,
+      absentKeys,
+      hasDerivedId: this.#options.hasDerivedId === true,
+    });
   }
 
   async save(): Promise<void> {

@@ -29,15 +29,25 @@ interface Declared {
   readonly declared: readonly Entry[];
   /** The `subjectKey` of all that this run declares to be absent. */
   readonly absentKeys: ReadonlySet<string>;
+  readonly hasDerivedId: boolean;
 }
+
+const mayBeForeign = 'another project of this name may have declared it; set konverge.id in package.json';
 
 export function describeLeftovers(
   host: string,
   remaining: readonly ProbedEntry[],
-  { declared, absentKeys }: Declared,
+  { declared, absentKeys, hasDerivedId }: Declared,
 ): Leftovers {
   const described = inRemovalOrder(remaining, ({ entry }) => entry).map(({ entry, presence }) => ({
-    item: { host, role: entry.role, kind: entry.type, name: entry.name, ...adviseOn(entry, presence, declared) },
+    item: {
+      host,
+      role: entry.role,
+      kind: entry.type,
+      name: entry.name,
+      ...(hasDerivedId && { keepReason: mayBeForeign }),
+      ...adviseOn(entry, presence, declared),
+    },
     found: presence.fault ?? findKeyFault(entry, absentKeys),
   }));
 

@@ -72,6 +72,11 @@ test('a project without an id starts its record without a change, also when it a
   expect((await run(empty)).names).toEqual(['old']);
 });
 
+test('a project without an id gets no code to paste, because another one may have its name', async () => {
+  const { run } = await setUp({ id: null });
+  expect((await run(empty)).undeclared).toMatchObject([{ keepReason: expect.stringContaining('set konverge.id') }]);
+});
+
 test('an incomplete run names nothing, and forgets nothing', async () => {
   const { run } = await setUp();
   const two = [role('app'), role('other')];

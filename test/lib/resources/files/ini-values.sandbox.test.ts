@@ -38,13 +38,11 @@ const readers: Record<string, Reader> = {
     section: 's',
     read: (file) => rowsOf('git', ['config', '--file', file, '--list']).map(afterEquals),
   },
-  ...(spawnSync('php', ['-v']).status === 0 && {
-    php: {
-      path: '/etc/php/8.2/cli/php.ini',
-      section: 'PHP',
-      read: (file) => rowsOf('php', ['-n', '-r', 'foreach (parse_ini_file($argv[1]) as $v) echo $v, "\\n";', file]),
-    },
-  }),
+  php: {
+    path: '/etc/php/8.2/cli/php.ini',
+    section: 'PHP',
+    read: (file) => rowsOf('php', ['-n', '-r', 'foreach (parse_ini_file($argv[1]) as $v) echo $v, "\\n";', file]),
+  },
 };
 
 const parts = [...'ab1 #;=$\\"\'`&|~!^(){}%?é'.split(''), '\\n', '\\s', '${a}', ' on', 'none', ' # '];

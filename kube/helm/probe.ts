@@ -1,4 +1,6 @@
 import { memoize } from '../../lib/core/memoize.ts';
+import { restoreReadOnlyClient } from '../../lib/migrations/former-texts.ts';
+import { formerly } from '../../lib/migrations/handler-keys.ts';
 import type { Probe } from '../../lib/resources/contract.ts';
 import { batchable } from '../../lib/script/batch.ts';
 import { type Script, sh } from '../../lib/script/sh.ts';
@@ -38,6 +40,7 @@ export function releaseProbe(ref: ReleaseRef): Probe<HelmReleaseState> {
   const script = getScriptBuilder(ref.kubeconfig)({ path: historyPath(ref) });
   return {
     script,
+    ...formerly(() => restoreReadOnlyClient(script)),
     parse: (out) => parseCached(ref, out),
     assumed: { problem: undefined, history: [], current: undefined },
   };

@@ -1,21 +1,57 @@
-// Releases up to 0.22 also named the stamp of a resource with a free id by the text of its probe. Handlers still read that
-// stamp. Since 0.13, it adds something only if two roles share an id, so only the names that follow from a user's own
-// text are restored here. These scripts are hashed and never run. Do not edit them, and add none when a probe changes.
+// Releases up to 0.22 also named the stamp of a resource with a free id by the text of its probe, and the earliest
+// only so. Handlers still read these stamps. The scripts here are hashed and never run. Do not edit them.
 
 import { hash } from 'node:crypto';
+import { memoizeWeakly } from '../core/memoize.ts';
+import { getOrAdd } from '../core/objects.ts';
+import type { AnyResource, Probe } from '../resources/contract.ts';
 import { type Script, sh } from '../script/sh.ts';
+import { type FormerRelease, formerReleases, restoreText } from './former-texts.ts';
 
-interface ProbedResource {
-  readonly kind: string;
-  readonly id: string;
-  readonly probe: { readonly script: Script; readonly key?: string };
+/** Lists the stamps of a watched resource that the probe of this handler named in the same release. */
+type ListKeys = (watched: AnyResource, handlerKind: string, handlerId: string) => readonly string[];
+
+/** Builds the text that a probe had. It is called only if a handler watches the resource. */
+export type FormerProbe = (release: FormerRelease, listKeys: ListKeys) => string;
+
+/** A copy of a probe keeps this key. */
+const formerKey = Symbol('former probe');
+
+type ProbeWithFormer = Probe<unknown> & { readonly [formerKey]?: FormerProbe };
+
+/** Returns the field of a probe whose earlier text does not follow from today's. */
+export const formerly = (build: FormerProbe): { readonly [formerKey]: FormerProbe } => ({ [formerKey]: build });
+
+export const digest = (...parts: readonly string[]): string => hash('sha256', parts.join('\0')).slice(0, 32);
+
+/** The name for a probe without a built-in part, which was the same in all releases. */
+export const formerStampKey = ({ kind, id, probe }: AnyResource): string =>
+  digest(kind, id, probe.key ?? probe.script.text);
+
+type HasFreeId = (resource: AnyResource) => boolean;
+
+/** Lists the names that the stamp of a resource with a free id had, from the newest. */
+export const listFormerStampKeys = (resource: AnyResource, hasFreeId: HasFreeId): readonly string[] => [
+  ...new Set(formerReleases.map((release) => keyIn(release, resource, hasFreeId))),
+];
+
+/** Handlers can watch handlers, so one resource is asked many times. */
+const keysOf = memoizeWeakly((_resource: AnyResource) => new Map<FormerRelease, string>());
+
+function keyIn(release: FormerRelease, resource: AnyResource, hasFreeId: HasFreeId): string {
+  const probe: ProbeWithFormer = resource.probe;
+  const listKeys: ListKeys = (watched, ...handler) => {
+    if (!hasFreeId(watched)) return [digest(watched.kind, watched.id, '')];
+    if (release !== '0.22') return [keyIn(release, watched, hasFreeId)];
+    return [digest(watched.kind, watched.id, ...handler), ...listFormerStampKeys(watched, hasFreeId)];
+  };
+  return getOrAdd(keysOf(resource), release, () => {
+    const text = probe[formerKey]?.(release, listKeys) ?? probe.key ?? probe.script.text;
+    return digest(resource.kind, resource.id, restoreText(text, release));
+  });
 }
 
-/** If the probe has changed since, no host has a stamp of this name. */
-export const formerStampKey = ({ kind, id, probe }: ProbedResource): string =>
-  hash('sha256', [kind, id, probe.key ?? probe.script.text].join('\0')).slice(0, 32);
-
-/** Returns the probe that a command with this `unless` had. */
+/** Returns the probe that a command with this `unless`, or a wait for it, had. */
 export const formerUnlessProbe = (check: Script): string =>
   sh`if ( ${check}
 ) >/dev/null 2>&1 </dev/null; then echo yes; else echo no; fi`.text;

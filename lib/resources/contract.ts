@@ -37,7 +37,7 @@ export interface Probe<State> {
   parse(out: Buffer): State;
   /** The result of `read` during offline validation, which otherwise ends at a role's first `read`. */
   readonly assumed?: State;
-  /** The text by which releases up to 0.22 named the stamp of a command. Default: the script's text. */
+  /** The text by which releases up to 0.22 named the stamp of the resource. Default: the script's text. */
   readonly key?: string;
   // These belong to the probe, so that a resource that copies another one and replaces its probe drops them.
   /** Returns notes for the operator, for a resource that needs no change. Must be pure. */

@@ -1,4 +1,6 @@
 import { badInput } from '../core/errors.ts';
+import { formerImageProbe } from '../migrations/former-probes.ts';
+import { formerly } from '../migrations/handler-keys.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { shellFile } from '../script/shell-file.ts';
 import { listingTimeout, scaledTimeout, timeoutExitCode } from '../script/timeout.ts';
@@ -37,6 +39,7 @@ export function image(ref: string, { namespace = kubeletNamespace }: ImageOption
     probe: {
       script: sh`limited() { ${listingTimeout} "$@"; set -- $?; [ "$1" != ${timeoutExitCode} ] || echo ${noAnswer} >&3; return "$1"; }
 exec 3>&1${findImage(name, namespace, sh`limited `)}`,
+      ...formerly(() => formerImageProbe(name, namespace)),
       parse(out) {
         const rows = out.toString().split('\n');
         return { present: rows.includes(name), ...(rows.includes(noAnswer) && { isUnknown: true }) };

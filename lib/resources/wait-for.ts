@@ -1,5 +1,6 @@
 import { timedOut } from '../core/errors.ts';
 import { redact } from '../core/secret.ts';
+import { formerly, formerUnlessProbe } from '../migrations/handler-keys.ts';
 import { concurrentCheck } from '../script/batch.ts';
 import { withExitMarker } from '../script/capture.ts';
 import { assertScript, type Script, sh } from '../script/sh.ts';
@@ -42,7 +43,10 @@ export function waitFor(id: string, options: WaitForOptions): Resource<Condition
     ...kindWithTraits('gate', { notConverged: conditionDidNotLast }),
     id,
     effect: 'wait',
-    probe: exec.withSecrets(limitedProbe(exec.check(until), seconds)),
+    probe: {
+      ...exec.withSecrets(limitedProbe(exec.check(until), seconds)),
+      ...formerly(() => formerUnlessProbe(exec.readOnly(until))),
+    },
     diff(state, prior) {
       // A probe has little time, so it cannot confirm a slow check. A check with secrets, such as a login, need not pass twice.
       const hasWaited = (exec.input.stdin !== undefined || state.isSlow === true) && prior.changed(this);

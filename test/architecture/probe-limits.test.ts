@@ -77,7 +77,8 @@ const listScripts = (file: string): readonly string[] =>
   file.endsWith('.sh') ? [read(file)] : listTemplates(read(file).replaceAll(/^\s*(?:\/?\*|\/\/).*$/gm, ''));
 
 /** Their scripts only identify stored state, and are never run. */
-const isFormer = (file: string): boolean => file.startsWith('lib/migrations/handler-keys.ts');
+const isFormer = (file: string): boolean =>
+  /^lib\/migrations\/(?:handler-keys|former-(?:probes|scripts|texts))\.ts$/.test(file);
 
 /** The calls without a limit, with their number if there are several, and why they need none. */
 const exceptions: Readonly<Record<string, string>> = {

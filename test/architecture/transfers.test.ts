@@ -5,7 +5,7 @@ import { read, sourceDirs, sources } from './imports.ts';
 const codeOf = (file: string): string => read(file).replaceAll(/^\s*(?:\/?\*|\/\/|# ).*$|'[^'\n]{12,}'/gm, '');
 
 const files = [...sources(sourceDirs), ...sources(sourceDirs, '.sh')].filter(
-  (file) => !file.startsWith('lib/resources/transfers/'),
+  (file) => !file.startsWith('lib/resources/transfers/') && !file.startsWith('lib/migrations/former-'),
 );
 
 /** A request with `--noproxy` goes to the cluster itself. */

@@ -1,5 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { groupBy } from '../../core/objects.ts';
+import { formerOnChangeProbe } from '../../migrations/former-probes.ts';
+import { formerly } from '../../migrations/handler-keys.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import { stopOnFailure } from '../../script/stop-on-failure.ts';
@@ -76,7 +78,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
   const self: Resource<OnChangeState> = {
     ...handler,
     needsRoot: () => toActAs(typeof run === 'function' ? undefined : options.user),
-    probe: stateProbe(sources, markedKeys),
+    probe: { ...stateProbe(sources, markedKeys), ...formerly(formerOnChangeProbe(name, watched)) },
     diff({ entries, marks }, prior) {
       const positions = groupBy([...sources.keys()], (i) => sources[i]?.resource);
       const entriesOf = (resource: AnyResource): readonly Entry[] =>

@@ -1,7 +1,7 @@
 // The state on a host that links a change to its handlers. See README.md.
 
 import { hash } from 'node:crypto';
-import { formerStampKey } from '../../migrations/handler-keys.ts';
+import { listFormerStampKeys } from '../../migrations/handler-keys.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
@@ -55,7 +55,7 @@ export interface Stamp {
 /** Lists all stamps that can show a handler a change of the resource. */
 export const listStamps = (resource: AnyResource, handler: Handler): readonly Stamp[] => [
   { key: stampKey(resource, handler), isOptional: false },
-  ...(hasFreeId(resource) ? [{ key: formerStampKey(resource), isOptional: true }] : []),
+  ...(hasFreeId(resource) ? listFormerStampKeys(resource, hasFreeId) : []).map((key) => ({ key, isOptional: true })),
 ];
 
 /** Names the file that shows that a role's own handler has not run since the stamp was written. */

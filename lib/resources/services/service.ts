@@ -1,4 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
+import { formerServiceProbe } from '../../migrations/former-probes.ts';
+import { formerly } from '../../migrations/handler-keys.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Change, PriorChanges, Probe, Resource, ResourceTraits, Watch } from '../contract.ts';
 import { backupDir, restorablePaths } from '../handlers/rollback.ts';
@@ -79,7 +81,10 @@ export function serviceWithReload(
   const self: Resource<ServiceState> = {
     ...kindWithTraits('service', { isHandler: true, alternates: true, ...declareSubject(unit, desired) }),
     id,
-    probe: withNotes(serviceProbe(unit, probedPaths, user, running), { ...desired, id, unit }, [restart, reload]),
+    probe: {
+      ...withNotes(serviceProbe(unit, probedPaths, user, running), { ...desired, id, unit }, [restart, reload]),
+      ...formerly(formerServiceProbe({ id, unit, user, dependencies, backupDirs, markers })),
+    },
     diff: (state, prior) =>
       state.load === noManager
         ? [{ path: `enable lingering for ${user}, and set the unit's state` }]

@@ -2,35 +2,23 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import * as konverge from '../../../entries/konverge.ts';
 import * as kubernetes from '../../../entries/kubernetes.ts';
-import { hasFreeId, listStamps } from '../../../lib/resources/handlers/watch.ts';
+import { listStamps } from '../../../lib/resources/handlers/watch.ts';
 import { fixture } from './fixtures.ts';
 import { watchedResources } from './watched-resources.ts';
 
 const resources = watchedResources(konverge, kubernetes);
-
-/** The cases whose old name follows from the user's own text. */
-const withOwnText = new Set([
-  'own probe',
-  'command',
-  'command with cwd and env',
-  'command with user',
-  'output',
-  'output with unless',
-]);
 
 const readKeys = (release: string): Record<string, string> =>
   JSON.parse(readFileSync(fixture(`${release}/handler-keys.json`), 'utf8'));
 
 const keysOf = (name: string) => listStamps(resources[name](), { kind: 'onChange', id: 'any' }).map(({ key }) => key);
 
-describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1', 'e6a9f0fa'])(
+describe.each(['982a50a9', '2bd74bb0', '45f33b85', 'c7a1e1a1', 'e6a9f0fa', 'f414ecc6'])(
   'handlers read the stamps of %s',
   (release) => {
-    const cases = Object.entries(readKeys(release)).filter(
-      ([name]) => withOwnText.has(name) || !hasFreeId(resources[name]()),
+    test.each(Object.entries(readKeys(release)))('for %s', (name, key) =>
+      expect(keysOf(name), 'this probe has changed: see "Stored data" in docs/internals.md').toContain(key),
     );
-
-    test.each(cases)('for %s', (name, key) => expect(keysOf(name)).toContain(key));
   },
 );
 

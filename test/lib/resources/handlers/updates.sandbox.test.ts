@@ -10,6 +10,7 @@ import {
   type Script,
   service,
   sh,
+  stat,
   tasks,
 } from '../../../../lib/index.ts';
 import { fixture } from '../../../compat/formats/fixtures.ts';
@@ -45,16 +46,9 @@ describe.each(handlers)('a pending %s', (_, createHandler) => {
   test('of 982a50a9 runs once', async () => {
     const host = await sandboxHost();
     const keys = JSON.parse(readFileSync(fixture('982a50a9/handler-keys.json'), 'utf8'));
-    await host.box.put(`/var/lib/konverge/changes/${keys['own probe']}`, 'a-uuid\n');
-    await host.box.put('/a', '');
+    await host.box.put(`/var/lib/konverge/changes/${keys.stat}`, 'a-uuid\n');
     await host.box.put('/etc/ready', '');
-    const custom = {
-      kind: 'custom',
-      id: 'x',
-      probe: { script: sh`cat /a`, parse: String },
-      diff: () => [],
-      apply: async () => {},
-    };
+    const custom = { kind: 'custom', id: 'x', probe: stat('/srv/app'), diff: () => [], apply: async () => {} };
     expect(await host.run(role(custom))).toEqual([expect.stringMatching(/ web$/)]);
     expect(await host.run(role(custom))).toEqual([]);
   });

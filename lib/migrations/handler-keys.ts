@@ -35,6 +35,10 @@ export const listFormerStampKeys = (resource: AnyResource, hasFreeId: HasFreeId)
   ...new Set(formerReleases.map((release) => keyIn(release, resource, hasFreeId))),
 ];
 
+/** The name that the last of those releases gave it. */
+export const lastStampKey = (resource: AnyResource, hasFreeId: HasFreeId): string =>
+  keyIn(formerReleases[0], resource, hasFreeId);
+
 /** Handlers can watch handlers, so one resource is asked many times. */
 const keysOf = memoizeWeakly((_resource: AnyResource) => new Map<FormerRelease, string>());
 

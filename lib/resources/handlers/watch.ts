@@ -1,7 +1,7 @@
 // The state on a host that links a change to its handlers. See README.md.
 
 import { hash } from 'node:crypto';
-import { listFormerStampKeys } from '../../migrations/handler-keys.ts';
+import { lastStampKey, listFormerStampKeys } from '../../migrations/handler-keys.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import type { AnyResource, Watch, Writer } from '../contract.ts';
@@ -57,6 +57,12 @@ export const listStamps = (resource: AnyResource, handler: Handler): readonly St
   { key: stampKey(resource, handler), isOptional: false },
   ...(hasFreeId(resource) ? listFormerStampKeys(resource, hasFreeId) : []).map((key) => ({ key, isOptional: true })),
 ];
+
+/**
+ * Names the stamp for the handlers that a run does not know, such as those of a role that `--tags` leaves out. Only the
+ * probe tells that they watch the same resource. Every handler reads it, as the first of the former stamps.
+ */
+const sharedStampKey = (resource: AnyResource): string => lastStampKey(resource, hasFreeId);
 
 /** Names the file that shows that a role's own handler has not run since the stamp was written. */
 export const pendingMark = (key: string, role: string): string => `${key}.for-${shortHash(role)}`;
@@ -115,7 +121,7 @@ export function listPrepareScripts(
 
 function writeStamps(resource: AnyResource, handlers: readonly Handler[]): Script {
   const keys = hasFreeId(resource)
-    ? handlers.flatMap((handler) => listFiles(resource, handler))
+    ? [sharedStampKey(resource), ...handlers.flatMap((handler) => listFiles(resource, handler))]
     : [resourceKey(resource)];
   return sh`{ [ -d ${statePath(stampDir)} ] || mkdir -p ${statePath(stampDir)}; } && change=$(cat /proc/sys/kernel/random/uuid) || exit
 for stamp in ${statePaths([...new Set(keys)].map(stampPathOfKey))}; do

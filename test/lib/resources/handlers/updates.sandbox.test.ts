@@ -86,6 +86,18 @@ describe.each(handlers)('a second %s of one command', (_name, createHandler) => 
     }
   });
 
+  test('runs later if the run that made the change has left its role out', async () => {
+    const host = await sandboxHost();
+    const a = tasks('a', ({ ensure }) => ensure(issue(), first(issue())));
+    const b = tasks('b', ({ ensure }) => ensure(issue(), createHandler(issue(), 'web')));
+    await host.play([a, b]);
+    await host.shell(sh`rm /etc/issued`);
+
+    expect(await host.play([a])).toEqual(['command issue', 'onChange first']);
+    expect(await host.play([a, b])).toEqual([expect.stringMatching(/ web$/)]);
+    expect(await host.play([a, b])).toEqual([]);
+  });
+
   test('stays pending in a role that the failed run has not reached', async () => {
     const host = await sandboxHost();
     const roles = [
@@ -114,14 +126,22 @@ test('an onChange of a file that another role has written survives a failed run,
   expect(await host.play([writer('2'), handler('2')])).toEqual([]);
 });
 
-test('the names of the stored state do not depend on a script', async () => {
-  async function listState(unless: Script) {
-    const host = await sandboxHost();
+test('a new probe renames only the shared stamp and its record, and runs no handler', async () => {
+  const role = (unless: Script) => {
     const migrate = command('migrate', { run: sh`touch /etc/done`, unless });
-    await host.run(({ ensure }) => ensure(migrate, ...handlers.map(([, create]) => create(migrate, 'web'))));
-    return host.shell(sh`cd /var/lib/konverge; ls changes handlers; sed -n '2s/[:=][^ ]*//gp' units/web`);
+    return ({ ensure }: RoleContext) => ensure(migrate, ...handlers.map(([, create]) => create(migrate, 'web')));
+  };
+  async function listState(unless: Script, next: Script) {
+    const host = await sandboxHost();
+    await host.run(role(unless));
+    const names = await host.shell(sh`cd /var/lib/konverge; find changes handlers -type f`);
+    expect(await host.run(role(next))).toEqual([]);
+    return new Set(names.trim().split('\n'));
   }
-  expect(await listState(sh`test -e /etc/done`)).toBe(await listState(sh`[ -f /etc/done ]`));
+
+  const [a, b] = [sh`test -e /etc/done`, sh`[ -f /etc/done ]`];
+  const renamed = (await listState(a, b)).difference(await listState(b, a));
+  expect([...renamed].map((path) => path.split('/')[0]).toSorted()).toEqual(['changes', 'handlers']);
 });
 
 describe('a file that is newer than its unit, and has no stamp', () => {

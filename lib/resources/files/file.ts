@@ -2,6 +2,7 @@ import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
 import { type ByteStream, isByteStream } from '../../core/byte-stream.ts';
 import { badInput } from '../../core/errors.ts';
+import type { Fault } from '../../core/faults.ts';
 import { containsSecret, isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
 import type { LocalPath } from '../../local/role-files.ts';
@@ -104,7 +105,6 @@ export function fileWithDefaultMode(
   const isPublicByDefault = options.mode === undefined && isPublicMode(defaultMode);
   const mayExposeSecret =
     isPublicByDefault && shown !== undefined && (hasPrivateKey(shown) || containsSecret(shown.toString()));
-
   const shownContent = { digest, shown, isHidden: isHidden || mayExposeSecret };
 
   const keepsContent = (state: FileState): boolean =>
@@ -148,11 +148,12 @@ export function fileWithDefaultMode(
   };
 
   withExistence(resource, ({ type }) => type !== 'absent');
-  if (isHidden && isPublicByDefault)
-    return withOwnFaults(resource, [{ ...secretInPublicFile(path), at: findCurrentLine() }]);
+  if (isHidden && isPublicByDefault) return withOwnFaults(resource, [secretAtCurrentLine(path)]);
   if (mayExposeSecret) return withExposureCheck(resource, [target]);
   return allowBatching(resource, { target, options, ownershipFor, content, shown, keepsContent });
 }
+
+const secretAtCurrentLine = (path: string): Fault => ({ ...secretInPublicFile(path), at: findCurrentLine() });
 
 function listChanges(
   state: FileState,

@@ -25,7 +25,7 @@ const cases: FaultCases = Object.assign({}, ...Object.values(modules).map((each)
 test('each fault has a case, and a row in the manual', () => {
   const rows = [...read('docs/reference/faults.md').matchAll(/^\| `([a-z]+(?:-[a-z]+)*)` +\|/gm)].map(([, id]) => id);
   expect(Object.keys(cases).toSorted()).toEqual([...ids].toSorted());
-  expect([...new Set(rows)].toSorted()).toEqual([...ids].toSorted());
+  expect(new Set(rows)).toEqual(new Set(ids));
 });
 
 const projects = {

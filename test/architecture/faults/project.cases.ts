@@ -40,7 +40,7 @@ export const cases: FaultCases = {
   },
   'secret-as-text': () =>
     planRole(ensuring(() => [file('/etc/vars.json', { content: JSON.stringify({ a: secret('correct-horse') }) })])),
-  'object-as-text': () => planRole(ensuring(() => [file('/etc/app.conf', { content: `port=${String({})}` })])),
+  'object-as-text': () => planRole(ensuring(() => [file('/etc/app.conf', { content: 'port=[object Object]' })])),
   'unknown-role-var': () => planRole(web.for(() => ({ port: 80, prot: 9000 }))),
   'role-used-twice': (folder) => validate(folder, { steps: [sysctl(), sysctl({ settings: { 'vm.swappiness': 1 } })] }),
 

@@ -105,10 +105,9 @@ test.each([
 ])('without a tsconfig.json, %j exits with %i', async (source, code) => {
   const { folder, run } = await createProject(undefined, source);
   rmSync(join(folder, 'tsconfig.json'));
-  expect(await run(['--validate'])).toMatchObject({
-    code,
-    stderr: code === 0 ? '' : expect.stringContaining(typeError),
-  });
+  const result = await run(['--validate']);
+  expect(result.code).toBe(code);
+  expect(result.stderr).toMatch(code === 0 ? /^$/ : typeError);
 });
 
 test('a type error is printed beside the error that it may have caused', async () => {

@@ -191,7 +191,7 @@ test('run() refuses a fault that the program has made while it was imported, in 
   const project = await tempDir();
   const vars = groupVars(project, z.object({}));
   const inventory = defineInventory({ vars, hosts: { here: { address: '127.0.0.1', local: true } }, groups: {} });
-  const book = bookOf(touch(String({})));
+  const book = bookOf(touch('[object Object]'));
   for (const each of [bookOf([]), book, book])
     expect(await run(each, { inventory, project, validate: true })).toMatchObject({ error: { id: 'object-as-text' } });
 });

@@ -44,7 +44,13 @@ test('a secret in a file or a unit without a mode is refused with its line', asy
 
 test('a custom resource that calls the functions of such a file is refused too', async () => {
   const inner = () => file('/etc/wrapped', { content: secret('correct-horse') });
-  const wrap = ({ probe, diff, apply }: ReturnType<typeof inner>) => ({ kind: 'wrapper', id: 'a', probe, diff, apply });
+  const wrap = (wrapped: ReturnType<typeof inner>): typeof wrapped => ({
+    kind: 'wrapper',
+    id: 'a',
+    probe: wrapped.probe,
+    diff: (...args) => wrapped.diff(...args),
+    apply: (...args) => wrapped.apply(...args),
+  });
   const exposed = { details: { id: 'secret-in-public-file' } };
 
   await expect(ensuring(wrap(inner()))).rejects.toMatchObject(exposed);

@@ -141,7 +141,7 @@ test('a new probe renames only the shared stamp and its record, and runs no hand
 
   const [a, b] = [sh`test -e /etc/done`, sh`[ -f /etc/done ]`];
   const renamed = (await listState(a, b)).difference(await listState(b, a));
-  expect([...renamed].map((path) => path.split('/')[0]).toSorted()).toEqual(['changes', 'handlers']);
+  expect([...renamed]).toEqual([expect.stringMatching(/^changes/), expect.stringMatching(/^handlers/)]);
 });
 
 describe('a file that is newer than its unit, and has no stamp', () => {

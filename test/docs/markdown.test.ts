@@ -82,8 +82,8 @@ function findBrokenLinks(page: string, text: string): readonly string[] {
 it.each(pages())('%s has valid links and flags', (page) => {
   const text = textOf(page);
   expect(findBrokenLinks(page, text)).toEqual([]);
-  // Pages under test/ also describe the flags of other programs.
-  const flags = page.startsWith('test/') ? [] : flagsIn(text);
+  // Pages under test/ also describe the flags of other programs, and the changelog lists the removed ones.
+  const flags = page.startsWith('test/') ? [] : flagsIn(text.replaceAll(/^\| Flag of `\w+` +\|.*?\|/gm, '| | |'));
   expect(flags.filter((flag) => !isFlag(flag))).toEqual([]);
 });
 

@@ -49,15 +49,16 @@ export function stopOnFailure(title: string, script: Script, { shell = 'sh', okC
   if (outline === undefined) return verbatimScript(`${errexit}; ${text}`);
 
   // Where two insert text at one position, the outer construct comes first.
+  const canStop = okCodes.every((code) => code === 0) || showsEarlyStop(text, outline);
   const additions = [
-    refuseEarlyOkCode(text, outline, okCodes),
+    canStop ? refuseEarlyOkCode(text, outline, okCodes) : nothing,
     exportsFunctions(text) ? nothing : releaseSubstitutions(text, outline),
     pipes ?? nothing,
     { setup: [], edits: outline.commands.flatMap((command) => switchPipefail(text, command)) },
   ];
-  const setup = [errexit, ...additions.flatMap((addition) => addition.setup)].join('; ');
+  const setup = [...(canStop ? [errexit] : []), ...additions.flatMap((addition) => addition.setup)];
   const edits = additions.flatMap((addition) => addition.edits);
-  return verbatimScript(`${setup}; ${applyEdits(text, edits)}`);
+  return verbatimScript([...setup, applyEdits(text, edits)].join('; '));
 }
 
 const errexit = 'set -o errexit';
@@ -140,9 +141,16 @@ function applyEdits(text: string, edits: readonly Edit[]): string {
   return result + text.slice(position);
 }
 
-/** `grep -q` asks a question and stops reading, which some writers, such as curl, report as an error of their own. */
-const isQuestion = (text: string, { lastMember }: Pipeline): boolean =>
-  /^grep(?: +-\w+)* +(?:-[A-Za-z]*q|--quiet\b)/.test(textOf(text, lastMember));
+/**
+ * Whether the pipeline asks `grep` a question. Its writer may well fail, as `systemctl is-active` and `diff` do, or
+ * report that `grep -q` has stopped reading.
+ */
+function isQuestion(text: string, { start, lastMember }: Pipeline): boolean {
+  const last = textOf(text, lastMember);
+  if (!/^[ef]?grep\s/.test(last)) return false;
+  const isCondition = /(?:^|[\s;(])(?:if|elif|while|until|!)\s+$/.test(text.slice(Math.max(0, start - 40), start));
+  return isCondition || /\s(?:-[A-Za-z]*q|--quiet\b|&?> ?\/dev\/null)/.test(last);
+}
 
 /** Returns undefined if the script leaves no two descriptors free. */
 function checkPipelines(text: string, { pipelines }: Outline): Addition | undefined {
@@ -206,6 +214,11 @@ function switchPipefail(text: string, command: Span): readonly Edit[] {
   ];
 }
 
+/** Otherwise a script that stopped with one of its `okCodes` would skip its other work, and count as a success. */
+const showsEarlyStop = (text: string, { statements }: Outline): boolean =>
+  !/\btrap\s[^\n]*\s(?:EXIT|0)\b/.test(text) &&
+  !/^(?:(?:if|for|while|until|case|select|\{)\s|\()/.test(text.slice(statements.at(-1)));
+
 /** One of `okCodes` is no success if the script has stopped with it before its last statement, and not by `exit`. */
 function refuseEarlyOkCode(
   text: string,
@@ -218,7 +231,8 @@ function refuseEarlyOkCode(
 
   let failure = 1;
   while (accepted.includes(failure)) failure += 1;
-  const message = 'the script has stopped early with exit code $konverge_code; to go on, add || true to that statement';
+  const message =
+    'the script has stopped early with exit code $konverge_code; to go on, add || true to that statement, or set +e before it';
   const isMember = (command: Span): boolean =>
     pipelines.some(({ start, end }) => start <= command.start && command.end <= end);
   const exits = commands.filter((command) => /^exit(?:\s|$)/.test(textOf(text, command)) && !isMember(command));

@@ -28,10 +28,12 @@ test('a plan for new hosts copies the generated value, and only a former admin i
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const host = await sandbox({ folders: ['/home', '/run'] });
   const run = async (admins: object, ...flags: readonly string[]) => {
+    // The leftovers of a name that has only left the list are drift.
+    const expected = flags.includes('--exit-code') ? 5 : 0;
     const program = [process.execPath, 'node_modules/konverge/dist/program.js', 'site', ...flags];
     const script = sh`cd ${folder} && KONVERGE_TYPE_CHECK=0 ADMINS=${JSON.stringify(admins)} ${program} 2>&1`;
     const { code, stdout } = await runOn('dash', script, host.environment);
-    expect({ code, output: String(stdout) }).toEqual({ code: 0, output: expect.any(String) });
+    expect({ code, output: String(stdout) }).toEqual({ code: expected, output: expect.any(String) });
   };
   const listAdmins = async () =>
     String((await runOn('dash', sh`cd /etc/sudoers.d; ls admin-*; id -un ann bob`, host.environment)).stdout);

@@ -30,7 +30,7 @@ export function threePlaybook(outputDir: string, pause: string) {
     vars: z.object({}),
     run: async ({ ensure, host }) => {
       const path = pathOn(host.name, 'slow');
-      const run = sh`echo begun; sleep ${pause}; echo done >${path}`;
+      const run = sh`echo begun; sleep ${pause} || :; echo done >${path}`;
       await ensure(command('slow', { unless: sh`[ -s ${path} ]`, run, what: 'slow' }));
       await ensure(file(pathOn(host.name, 'slow-after'), { content: 'x' }));
     },

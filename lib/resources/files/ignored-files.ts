@@ -162,7 +162,7 @@ const strictPrograms = new Set(['sudo', 'cron', 'logrotate', 'apt', 'dnf', 'sysc
 
 /** What a repository, unit or rule refers to, and may lie beside it. */
 const companions =
-  /\/(sources\.list\.d|yum\.repos\.d|rules\.d|systemd\/.*)\/(RPM-GPG-KEY[^/]*|[^/]*\.(asc|gpg|key|psk|pem|crt|env|sh))$/;
+  /\/(sources\.list\.d|yum\.repos\.d|rules\.d|systemd\/.*)\/(RPM-GPG-KEY[^/]*|env|environment|[^/]*\.(asc|gpg|\w*key|psk|pem|crt|env|sh))$/;
 
 export const hasReader = (path: string): boolean => readersOf(parentDir(path)).length > 0;
 

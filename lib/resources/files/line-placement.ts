@@ -101,9 +101,8 @@ function selectNamed(
   anchors: readonly number[],
   preferred: Block,
 ): readonly number[] {
-  // A comment shows where a setting is documented. Its active line may be elsewhere.
-  if (anchors.every((index) => !isActive(bodies[index] ?? '') && isCommentFor(bodies[index] ?? '', desired)))
-    return found;
+  // A comment names no block: it may introduce the next one. Its active line may be elsewhere.
+  if (anchors.every((index) => !isActive(bodies[index] ?? ''))) return found;
 
   const openers = new Set(blocks);
   const earlier = anchors.slice(0, -1).map((index) => (openers.has(index) ? index : (blocks[index] ?? topLevel)));
@@ -117,8 +116,6 @@ function selectNamed(
     return named.some((outer) => block === outer || (!isDeeper && isWithin(blocks, block, outer)));
   });
 }
-
-const isCommentFor = (comment: string, desired: string): boolean => keyOf(comment) === keyOf(desired);
 
 /** Returns `ssl` for `ssl = on`, `SSL on` and `#ssl: on`. A word such as `export` is not the key. */
 export const keyOf = (body: string): string | undefined =>

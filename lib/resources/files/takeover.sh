@@ -23,7 +23,10 @@ is_package_default() {
 # name_copy DIRECTORY PATH
 # Prints the path of a file's copy. The time of its last change gives that the same name in every run.
 name_copy() {
-  printf '%s%s.%s\n' "$1" "$2" "$(date -u -d "@$(stat -L -c %Z "$2")" +%Y%m%dT%H%M%SZ)"
+  local name="${2##*/}"
+  # A name has at most 255 bytes, with the time and the suffix of a partial copy.
+  [ "$(printf %s "$name" | wc -c)" -le 230 ] || name=$(printf %s "$name" | sha256sum | cut -c 1-64)
+  printf '%s%s/%s.%s\n' "$1" "${2%/*}" "$name" "$(date -u -d "@$(stat -L -c %Z "$2")" +%Y%m%dT%H%M%SZ)"
 }
 
 # Prints `foreign SHA256 kept|new PATH//COPY` for each of these files that is somebody's work.

@@ -2,14 +2,22 @@ import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { noDownload } from '../../../kube/downloads/no-download.ts';
 import { releaseArchive } from '../../../kube/downloads/release.ts';
-import { tasks } from '../../../lib/index.ts';
+import { sh, tasks } from '../../../lib/index.ts';
 import { crictl } from '../../../roles/crictl/index.ts';
 import { runc } from '../../../roles/runc/index.ts';
 import { serve } from '../../support/file-server.ts';
 import { serveRelease, shellStub } from '../../support/release-archive.ts';
+import { runOn } from '../../support/resource-harness.ts';
 import { applyRole, createRoleMachine, runRole } from '../../support/role-machine.ts';
 
 const stubOf = (name: string, version: string): string => shellStub(`echo ${name} version v${version}`);
+
+/** The test machine's own runc would be a foreign file, because its package is hidden. */
+async function machineWithoutRunc() {
+  const box = await createRoleMachine('/usr/bin');
+  await runOn('dash', sh`rm /usr/bin/runc`, box.environment);
+  return box;
+}
 
 test('a newer program stays, from an unknown archive or copied by hand, and its configuration converges', async () => {
   const box = await createRoleMachine();
@@ -26,7 +34,7 @@ test('a newer program stays, from an unknown archive or copied by hand, and its 
 });
 
 test('a role without version installs the release that the bundle has', async () => {
-  const box = await createRoleMachine();
+  const box = await machineWithoutRunc();
   const body = Buffer.from(stubOf('runc', '1.0.9'));
   const amd64 = hash('sha256', body);
   const path = 'github/opencontainers/runc/releases/download/v1.0.9/runc.amd64';
@@ -36,7 +44,7 @@ test('a role without version installs the release that the bundle has', async ()
 });
 
 test('a checksum of zeros is a wrong checksum', async () => {
-  const box = await createRoleMachine();
+  const box = await machineWithoutRunc();
   const { url } = await serve({ '/runc': { body: Buffer.from(stubOf('runc', '1.0.9')) } });
   const source = { amd64: { urls: [`${url}/runc`], sha256: '0'.repeat(64) } };
   await expect(applyRole(box, runc({ source }))).rejects.toThrow('no source provided the expected file');

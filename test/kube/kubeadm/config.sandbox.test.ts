@@ -97,8 +97,8 @@ test('timeouts are per section in v1beta3 and under timeouts in v1beta4', () => 
   expect(join('1.31.0')).not.toHaveProperty('discovery.timeout');
 });
 
-test.each(['timeoutMultiplier', 'patience'])('%s scales the kubeadm timeouts', (key) => {
-  const slow = { ...machine, [key]: 4 };
+test('timeoutMultiplier scales the kubeadm timeouts', () => {
+  const slow = { ...machine, timeoutMultiplier: 4 };
   const [first] = documents(
     buildInitConfig({ settings: clusterSettings({ version: '1.31.0' }), machine: slow, controlPlanes }),
   );

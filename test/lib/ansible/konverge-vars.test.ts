@@ -97,7 +97,7 @@ describe('a var of another tool that has the name of a konverge var', () => {
     ...'proxy backup packages certificates cniPlugins crictl drain firewalld images network preflight status verify'
       .split(' ')
       .map((name) => [name, 'some-text']),
-    ['authorities', "['a', 'b']"],
+    ['trustedCAs', "['a', 'b']"],
     ['networkManager', 'True'],
   ])('is ignored with the cluster schema: %s=%s', async (name, value) => {
     const vars = groupVars('own', clusterVars);

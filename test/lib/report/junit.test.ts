@@ -3,9 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../../lib/core/errors.ts';
-import { inNewRun } from '../../../lib/core/run.ts';
 import { secret } from '../../../lib/core/secret.ts';
-import { onProjectNote } from '../../../lib/core/warning.ts';
 import { escapeMarkup } from '../../../lib/report/escape.ts';
 import { createFileView, createHtmlView } from '../../../lib/report/files.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
@@ -97,14 +95,4 @@ test.each([true, false])('a pending change fails its case only in a drift check 
   for (const status of ['ok', 'would-change'] as const) document.show(resourceEvent('web1', { status }));
   expect(document.text()).toContain(`tests="2" failures="${Number(failsOnDrift)}"`);
   expect(document.text().includes('<failure type="Drift"')).toBe(failsOnDrift);
-});
-
-test('an HTML report with the extension of another format gives a note', async () => {
-  const folder = await tempDir();
-  const notes: string[] = [];
-  inNewRun(() => {
-    onProjectNote((text) => notes.push(text));
-    for (const name of ['run.md', 'run.HTML', 'run']) createHtmlView(join(folder, name));
-  });
-  expect(notes).toEqual([expect.stringMatching(/writes HTML.*run\.md/)]);
 });

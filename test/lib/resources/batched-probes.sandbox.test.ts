@@ -31,7 +31,14 @@ async function probeBatched(shell: Shell, resources: readonly AnyResource[], env
 
 async function expectSameAsUnbatched(shell: Shell, resources: readonly AnyResource[], environment?: RunEnvironment) {
   const unbatched = await Promise.all(resources.map((resource) => probeOn(shell, resource, environment)));
-  expect(await probeBatched(shell, resources, environment)).toEqual(unbatched);
+  // A batch leaves out the parents of a path if only root can write to them.
+  const withoutRootsParents = (state: unknown): unknown => {
+    const { parents = [], ...rest }: { parents?: { uid: string; mode: number }[] } = Object(state);
+    const hasOnlyRoots = parents.length > 0 && parents.every(({ uid, mode }) => uid === '0' && (mode & 0o022) === 0);
+    return hasOnlyRoots ? rest : state;
+  };
+  const batched = await probeBatched(shell, resources, environment);
+  expect(batched.map(withoutRootsParents)).toEqual(unbatched.map(withoutRootsParents));
 }
 
 test('batched service probes match individual ones on real systemd', async () => {

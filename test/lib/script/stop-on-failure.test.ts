@@ -19,9 +19,20 @@ const checked = (text: string, options?: StopOptions) => stopOnFailure('command 
 describe.each(shells)('in %s', (shell) => {
   const run = (text: string, options?: StopOptions) => runPlain(shell, checked(text, options));
 
+  test.each(['for f in a; do false; echo b; done', 'if :; then false; echo b; fi', "trap ':' EXIT; false; echo b"])(
+    '%j skips no work with a code that counts as a success',
+    async (text) => {
+      expect(await run(text, { okCodes: [0, 1] })).toEqual([0, 'b\n']);
+    },
+  );
+
   test.each([
     ['echo a; (exit 3); echo b', 3, 'a\n'],
     ['(exit 3) | cat; echo b', 3, ''],
+    ['if (echo a; exit 3) | grep a; then echo yes; fi', 0, 'a\nyes\n'],
+    ['if ! (echo a; exit 3) | grep a; then echo no; fi', 0, 'a\n'],
+    ['(echo a; exit 3) | grep -e a -q; (echo a; exit 3) | grep a >/dev/null; echo b', 0, 'b\n'],
+    ['if (exit 3) | cat; then echo yes; else echo no; fi', 0, 'no\n'],
     ['echo a | (cat; exit 4) | cat\necho b', 4, 'a\n'],
     ['(exit 3) | (exit 4) | cat', 4, ''],
     ['{ false; echo a; } | cat', 1, ''],

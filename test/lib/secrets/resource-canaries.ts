@@ -143,7 +143,7 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
   ],
   cronJob: [
     replaces('/etc/cron.d/canary', `@daily root A=${oldCanary} true\n`, () =>
-      k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:` }),
+      k.acceptNotes(k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:` }), 'cron-jobs-replaced'),
     ),
     refusesSecret((env) => k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:`, env })),
   ],

@@ -137,8 +137,9 @@ const jobs = ensures(() => {
       ...options,
       ...timing,
       envFile: '/srv/env',
-      run: sh`printf '%s\n' "$A"
-date`,
+      // One statement: the update rewrites a job with several, so that it stops at a failure.
+      run: sh`printf '%s\n' "$A
+$(date)"`,
     }),
     k.cronJob('short', { schedule: '@daily', user: 'app', mailTo: '', run: sh`date +%F` }),
     k.cronJob('long', { ...options, schedule: '@daily', run: sh`echo "$A"` }),

@@ -144,15 +144,20 @@ it('a value that the facts make invalid stops the run before any change', async 
 });
 
 it('offline commands and faults in other vars contact no host', async () => {
-  const { run, takeLog } = createProject(latest, {
+  const { run, takeLog, write } = createProject(latest, {
     'group_vars/web': 'a: "{{ ansible_env.HOME }}"',
     'site.yml': '[{ hosts: h1, become: true }, { hosts: web }]',
   });
   const build = showing(({ a }) => a);
+  expect(await run(build, '--validate')).toMatchObject({
+    code: 3,
+    text: expect.stringMatching(/a: uses the fact env, which depends on the become.* \(h1\) \[ambiguous-var\]/),
+  });
+
+  write('package.json', JSON.stringify({ type: 'module', konverge: { accept: ['ambiguous-var'] } }));
   const validated = await run(build, '--validate');
   expect(validated.code).toBe(0);
   expect(validated.text).toContain('not checked without the facts of the hosts: the vars a (h1, h2)');
-  expect(validated.text).toMatch(/a: uses the fact env, which depends on the become.* \(h1\)/);
   expect((await run(build, '--show-vars=h1')).text).toMatch(/^a: \(needs facts\) +# group_vars\/web:1:1$/m);
   const invalid = await run(build, '-e', 'port=x');
   expect(invalid).toMatchObject({ code: 3, text: expect.stringContaining('nothing was contacted') });

@@ -27,6 +27,7 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
     const { run, folder, takeLog } = createRepository(version, {
       'site.yml': `[{ hosts: web, tasks: [${log('first')}] }, { hosts: web, roles: [app] }]`,
       'roles/app/tasks/main.yml': `- ${log('app')}`,
+      'package.json': JSON.stringify({ type: 'module', konverge: { accept: ['ansible-vars-plugin'] } }),
       'stub/other_version.py': removing(statements),
     });
     vi.stubEnv('ANSIBLE_VARS_PLUGINS', `${folder}/stub`);

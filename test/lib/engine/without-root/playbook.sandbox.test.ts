@@ -78,7 +78,7 @@ export const inventory = defineInventory({ vars: groupVars('group_vars', z.objec
   expect(await start().result).toMatchObject({ code: 0, output: expect.stringContaining('Nothing to do') });
   expect(await host.sh(sh`cd /home/ada; cat ran real/app.conf site/css/a.css app/a`)).toBe('ran\nport = 80\na\na');
   expect(await host.sh(sh`stat -c %a ${stateDir}; ls ${stateDir}`)).toBe(
-    '700\nchanges\nhandlers\nkonverge.lock\nkonverge.lock.command',
+    '700\nchanges\nhandlers\nkonverge.lock\nkonverge.lock.command\nrecords',
   );
   expect(await host.sh(sh`ls -d /var/lib/konverge /run/konverge* 2>/dev/null || :`)).toBe('');
 });

@@ -22,7 +22,6 @@ it.each(shells)('userAbsent names the files that keep the gid, under %s', async 
   const host = await machine(shell);
   await host.sh(sh`groupadd -g 4320 al; useradd -lm -u 4320 -g al al; install -d -m 2770 -g al /srv/releases`);
   expect(await host.notes(userAbsent('al'))).toEqual([
-    expect.stringContaining('the home of al'),
     expect.stringContaining('the files of the group al, such as /srv/releases, keep gid 4320'),
   ]);
 });

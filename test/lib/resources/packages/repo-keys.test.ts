@@ -13,7 +13,7 @@ test.each([
   [{ url: 'http://[::1]/key' }, 0],
   [{ text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' }, 0],
 ])('the key %j has %i faults', (key, count) => {
-  expect(packageRepo('a', { rpm: { baseurl: 'http://repo.test', key } }).faults).toHaveLength(count);
+  expect(packageRepo('a', { rpm: { baseurl: 'http://repo.test', key } }).faults ?? []).toHaveLength(count);
 });
 
 test('the Kubernetes packages may come from a mirror without TLS', async () => {

@@ -35,7 +35,7 @@ describe.each([
     ['mode', sh`chmod 600 ${path}`],
   ])('acts when a manual change of the %s is reverted', async (_, edit) => {
     const host = await sandboxHost();
-    const conf = file(path, { content: 'a' });
+    const conf = file(path, { content: 'a', mode: 0o644 });
     await host.run(role(conf));
     await host.shell(edit);
     expect(await host.run(role(conf), true)).toEqual([`file ${path}`, 'service web']);

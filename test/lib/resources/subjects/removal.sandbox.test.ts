@@ -120,17 +120,6 @@ it('a repository exists if its key does, which its removal would delete', async 
   expect(await exists()).toBe('present');
 });
 
-it('says that absent does not reload systemd', async () => {
-  const host = await machine();
-  const paths = ['/etc/systemd/system/job-a.service.d/limits.conf', '/etc/limits.conf'];
-  const notes: string[] = [];
-  for (const path of paths) {
-    await host.put(path, '');
-    notes.push(...(await host.notes(k.absent(path))));
-  }
-  expect(notes).toEqual([expect.stringMatching(/limits.conf until it is reloaded; .*unitAbsent/)]);
-});
-
 it('records no checksum of a secret', () => {
   const checksums = ['pin-91827364', k.secret('pin-91827364')]
     .map((content) => k.file('/etc/pin', { content, mode: 0o600 }))

@@ -52,7 +52,7 @@ function judgeContainer(
   const [first, last] = [looks[0], looks.at(-1)];
   if (first === undefined || last === undefined) return [];
 
-  const hasFinished = oneShot.includes(service) && last.Status === 'exited' && last.ExitCode === 0;
+  const hasFinished = oneShot.includes(service) && last.ExitCode === 0;
   // The restart that follows a repair may fall between the two looks.
   const isLooping = last.Status === 'restarting' || last.restarts > first.restarts + 1;
   const problem = [

@@ -8,6 +8,8 @@ export type { ChangeVars } from '../../cluster/features/endpoint/plays.ts';
 export type { DriftSteps } from '../../cluster/features/kubeadm/drift.ts';
 export type { NetworkVars } from '../../cluster/features/network/schema.ts';
 export type { SecurityVars } from '../../cluster/features/security/components.ts';
+export type { Sources } from '../../commands/bundle/context.ts';
+export type { DebianArchives } from '../../commands/bundle/local-archives.ts';
 export type { InitOptions } from '../../commands/init/cluster-files.ts';
 export type { NetworkSettings } from '../../commands/lock/http.ts';
 export type { ClusterPlaybook } from '../../commands/node-task.ts';

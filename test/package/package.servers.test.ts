@@ -195,7 +195,7 @@ describe('mistakes in a playbook', () => {
       expect(await run(folder, 'konverge site')).toMatchObject({ code: 3, stderr: expect.stringMatching(error) });
       expect(await run(folder, 'konverge site --no-strict')).toMatchObject({
         code: 2,
-        stderr: expect.stringMatching(error),
+        stderr: expect.stringMatching(`note: playbooks/site\\.ts:${line}:\\d+: .*'${typo.replace('shop.', '')}'`),
       });
       expect(readFileSync(join(folder, 'out'), 'utf8')).toBe(content);
     },

@@ -5,9 +5,8 @@ import { expect, test } from 'vitest';
 import { commandFailed, KonvergeError } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { escapeMarkup } from '../../../lib/report/escape.ts';
-import { createFileView, createHtmlView } from '../../../lib/report/files.ts';
+import { createFileView } from '../../../lib/report/files.ts';
 import { createJunitDocument } from '../../../lib/report/junit.ts';
-import { tempDir } from '../../support/resource-harness.ts';
 import { resourceEvent, sampleRun } from '../../support/sample-events.ts';
 
 test('JUnit output has a suite per host and a case per resource', () => {

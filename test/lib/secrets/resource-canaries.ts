@@ -1,7 +1,7 @@
 // What resources.servers.test.ts runs: for each resource, the ways in which a secret can reach it.
 
 import { hash } from 'node:crypto';
-import { type Ensurable, type RoleContext, type Secret, secretText, sh } from '../../../lib/index.ts';
+import { acceptNotes, type Ensurable, type RoleContext, type Secret, secretText, sh } from '../../../lib/index.ts';
 import * as k from '../../support/all-resources.ts';
 
 /** It is only in files on the host, so nothing masks it. */
@@ -143,7 +143,7 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
   ],
   cronJob: [
     replaces('/etc/cron.d/canary', `@daily root A=${oldCanary} true\n`, () =>
-      k.acceptNotes(k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:` }), 'cron-jobs-replaced'),
+      acceptNotes(k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:` }), 'cron-jobs-replaced'),
     ),
     refusesSecret((env) => k.cronJob('canary', { schedule: '0 1 * * *', run: sh`:`, env })),
   ],

@@ -259,6 +259,7 @@ test.each<[string, (hidden: Secret<string>) => unknown]>([
   ['env', (NAME) => resources.command('demo', { run: sh`:`, unless: sh`false`, env: { NAME } })],
 ])('%s does not refuse a secret', async (_, create) => {
   // The tests above convert secrets to text outside a run, which is a fault of the next one.
+  clearKnownSecrets();
   resetProcessRun();
   const { isRefused, input } = await observe(() => create(secret('correct-horse')));
   expect({ isRefused, input }).toEqual({ isRefused: false, input: expect.stringContaining('correct-horse') });

@@ -62,8 +62,21 @@ seen=$(property NRestarts)
 if [ "\${seen:-0}" -gt ${restarts} ] && [ "$(property ActiveState)" != failed ]; then
   echo "SeenRestarts=$seen"
   ${awaitAge(seconds)}
+  if ${restartsWithoutFailure}; then echo EndsCleanly=yes; fi
 fi
 systemctl show -p ${properties} -- ${unit}`;
+
+/** The messages "Failed with result" and "Scheduled restart job" (sd-messages.h). In a crash loop, they alternate. */
+const [failed, restarted] = ['d9b373ed55a64feb8242e02dbe79a49c', '5eb03494b6584870a536b337290809b3'];
+
+/**
+ * Succeeds for a unit whose process ends with 0 by design, such as a worker with a limit of jobs. systemd resets `Result`
+ * at each start, so only the journal knows. It needs `property`.
+ */
+const restartsWithoutFailure: Script = sh`(id=$(property Id); set -- MESSAGE_ID=${failed} MESSAGE_ID=${restarted}
+case $(timeout 5 journalctl -q --boot=0 -n 2 -o export --output-fields=MESSAGE_ID "$@" "UNIT=$id" + "$@" "USER_UNIT=$id" 2>/dev/null) in
+  *${failed}*) exit 1 ;; *${restarted}*) exit 0 ;; *) exit 1 ;;
+esac)`;
 
 /** Waits until the main process, if it lasts, is older than this. It needs `property`. */
 const awaitAge = (seconds: number): Script => sh`now=$(date +%s)
@@ -79,6 +92,7 @@ export const printRestartLoops = (units: readonly string[]): Script => sh`case $
   for unit in ${units}; do
     seen=$(property NRestarts)
     [ "\${seen:-0}" -ge 2 ] && [ "$(property SubState)" = running ] || continue
+    if ${restartsWithoutFailure}; then continue; fi
     ${awaitAge(settleSeconds)}
     [ "$(property NRestarts) $(property SubState)" = "$seen running" ] || echo "looping $(property Id)=yes"
   done ;;
@@ -99,6 +113,8 @@ function findCrash(output: string, earlierRestarts: number): Crash | undefined {
   if (hasFailed && wasStopped(field)) return undefined;
   if ((hasFailed || field('SubState')?.startsWith('auto-restart') === true) && field('Result') !== 'success')
     return { text: `it has failed (${field('Result')})`, isDown: true };
+
+  if (field('EndsCleanly') === 'yes') return undefined;
 
   const restarts = Number(field('NRestarts'));
   if (restarts > Number(field('SeenRestarts'))) return { text: 'it is in a restart loop', isDown: true };

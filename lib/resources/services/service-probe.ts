@@ -54,8 +54,10 @@ export interface ServiceState {
   readonly isStartedOnDemand?: boolean;
   /** Set if its main process is a master of nginx that has no child. */
   readonly hasNoWorkers?: boolean;
-  /** Set if it has failed, waits for a restart, or has crashed again while the probe watched it. */
+  /** Set if it has failed, or has crashed again while the probe watched it. */
   readonly isCrashing?: boolean;
+  /** Set if its process has ended without a failure, and systemd will start the next one. */
+  readonly isBetweenRuns?: boolean;
   readonly invocation: string;
   /** The start time of the running process, in microseconds since the epoch. */
   readonly started: number | undefined;
@@ -72,7 +74,7 @@ export const isUp = ({ active }: ServiceState): boolean => active === 'active' |
 
 const starters = ['TriggeredBy', 'BusName', 'BoundBy', 'UpheldBy', 'OnFailureOf', 'OnSuccessOf'];
 
-const properties = `Id,LoadState,ActiveState,SubState,UnitFileState,SourcePath,FragmentPath,WantedBy,RequiredBy,MainPID,NRestarts,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp,${starters.join()}`;
+const properties = `Id,LoadState,ActiveState,SubState,Result,UnitFileState,SourcePath,FragmentPath,WantedBy,RequiredBy,MainPID,NRestarts,InvocationID,ExecMainStartTimestamp,InactiveExitTimestamp,${starters.join()}`;
 
 export const startRecordDir = `${rootStateDir}/units`;
 
@@ -202,6 +204,7 @@ export function parseServiceState(
     ...(starters.some((key) => value(key) !== '') && { isStartedOnDemand: true }),
     ...(value(`idle ${value('MainPID')}`) === 'yes' && { hasNoWorkers: true }),
     ...(isCrashing(value) && { isCrashing: true }),
+    ...(awaitsRestart(value) && value('Result') === 'success' && { isBetweenRuns: true }),
     invocation: value('InvocationID'),
     started: parseMicroseconds(value('ExecMainStartTimestamp')) ?? parseMicroseconds(value('InactiveExitTimestamp')),
     ...(/:\d\d /.test(value('InactiveExitTimestamp')) && { isStartRounded: true }),
@@ -216,11 +219,13 @@ export function parseServiceState(
   };
 }
 
+const awaitsRestart = (value: (key: string) => string): boolean => value('SubState').startsWith('auto-restart');
+
 /** Only a service has a number of restarts. When the host is asked again, a loop may be at another point. */
 const isCrashing = (value: (key: string) => string): boolean =>
   value('NRestarts') !== '' &&
   (value(`looping ${value('Id')}`) === 'yes' ||
-    value('SubState').startsWith('auto-restart') ||
+    (awaitsRestart(value) && value('Result') !== 'success') ||
     value('ActiveState') === 'failed');
 
 /** systemd reports every /etc/init.d script as generated, although systemctl can enable and disable it. */

@@ -241,7 +241,7 @@ function planEnabled(state: ServiceState, { enabled }: ServiceOptions): boolean 
 function planRunning(state: ServiceState, { running: desired = 'any' }: ServiceOptions): boolean | undefined {
   if (desired === 'any') return undefined;
   const isDown = state.active === 'inactive' || state.active === 'failed';
-  return (desired ? isUp(state) : isDown) ? undefined : desired;
+  return (desired ? isUp(state) || state.isBetweenRuns === true : isDown) ? undefined : desired;
 }
 
 /**

@@ -95,6 +95,22 @@ export async function systemdHost(units: Readonly<Record<string, string>>, shell
   return engineOn(await machine(shell, await withSystemd(Object.fromEntries(files))), shell);
 }
 
+/** Starts the real journald on a host of `systemdHost`. It keeps its journal in the sandbox's /run. */
+export async function startJournal(box: Machine): Promise<void> {
+  const head = '[Unit]\nDefaultDependencies=no\n';
+  const unit = '/usr/lib/systemd/system/systemd-journald';
+  await box.put('/etc/machine-id', `${'a'.repeat(32)}\n`);
+  await box.put('/run/systemd/journald.conf.d/test.conf', '[Journal]\nStorage=volatile\nReadKMsg=no\nAudit=\n');
+  await box.put(`${unit}.socket`, `${head}[Socket]\nListenDatagram=/run/systemd/journal/socket\nPassCredentials=yes\n`);
+  await box.put(
+    `${unit}.service`,
+    `${head}[Service]\nType=notify\nExecStart=/usr/lib/systemd/systemd-journald\nStandardOutput=null\n`,
+  );
+  await box.sh(
+    sh`systemctl daemon-reload && systemctl start systemd-journald.socket systemd-journald.service && systemctl log-target journal`,
+  );
+}
+
 /** Lets roles run on the machine, with their final checks. */
 export function engineOn(box: Machine, shell: Shell = 'dash') {
   const view = host('web1', '192.0.2.11');

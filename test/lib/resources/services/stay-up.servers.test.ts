@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { acceptNotes, command, file, service, sh, withRollback } from '../../../../lib/index.ts';
-import { systemdHost } from './daemons.ts';
+import { startJournal, systemdHost } from './daemons.ts';
 
 /** With `crash` in its file, it exits after two seconds, which the default check does not see. */
 const app = (settings = '') =>
@@ -35,6 +35,20 @@ test.each([0, 1.5, Number.NaN, 100_000])('stayUpSeconds: %s is refused', (stayUp
 
 test('stayUpSeconds is refused for a unit that is to be stopped', () => {
   expect(() => service('app', { running: false, stayUpSeconds: 5 })).toThrow('cannot stay up');
+});
+
+test.each([
+  ['0', '100ms', []],
+  ['0', '1h', []],
+  ['1', '100ms', ['service-crashed']],
+])('a worker that keeps ending with %s, and is restarted after %s, has the faults %j', async (code, delay, faults) => {
+  const settings = `Restart=always\nRestartSec=${delay}\n[Unit]\nStartLimitIntervalSec=0`;
+  const host = await systemdHost({ worker: `[Service]\nExecStart=/bin/sh -c 'sleep 2; exit ${code}'\n${settings}\n` });
+  await startJournal(host);
+  const worker = service('worker', { running: true });
+
+  expect(await host.faults(worker)).toEqual(faults);
+  expect([...new Set(await host.faults(worker))], 'in the next run').toEqual(faults);
 });
 
 /** A later step of the run, which returns once systemd has seen the crash. */

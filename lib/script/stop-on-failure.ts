@@ -45,7 +45,7 @@ export function stopOnFailure(title: string, script: Script, { shell = 'sh', okC
   const pipes = outline && canWrapMembers(text, name) ? checkPipelines(text, outline) : undefined;
   const hasPipeline = outline === undefined ? /[^|]\|[^|]/.test(text) : outline.pipelines.length > 0;
   if (pipes === undefined && hasPipeline && !text.includes('pipefail'))
-    warn(describeUnchecked(title), 'pipe-unchecked');
+    warn(describeUnchecked(title, name), 'pipe-unchecked');
   if (outline === undefined) return verbatimScript(`${errexit}; ${text}`);
 
   // Where two insert text at one position, the outer construct comes first.
@@ -78,12 +78,12 @@ const addedCode: readonly (readonly [pattern: RegExp, original: string])[] = [
     / \) \d>&- \d>&-; \} (\|) \{ konverge_member \d+ && :; \( |\{ \{ konverge_pipe && :; \{ konverge_member 1 && :; \( /g,
     '$1',
   ],
-  [/ \) >&\d \d>&- \d>&-; \}; \} \| konverge_result \d+; \} \d>&1/g, ''],
+  [/ \) >&\d \d>&- \d>&-; \}; \} \| konverge_result [\d ]+; \} \d>&1/g, ''],
   [/\{ konverge_pipefail=.; command (set .o pipefail) 2>\/dev\/null \|\| :((?:; set [^;]*)?); \}/g, '$1$2'],
 ];
 
-const describeUnchecked = (title: string): string =>
-  `${title}: konverge cannot check the pipelines of this script, so only their last members can fail; set shell: 'bash', and start the script with set -o pipefail`;
+const describeUnchecked = (title: string, shell: string): string =>
+  `${title}: konverge cannot check the pipelines of this script, so only their last members can fail; ${shell === 'bash' ? '' : "set shell: 'bash', and "}start the script with set -o pipefail`;
 
 const textOf = (text: string, { start, end }: Span): string => text.slice(start, end);
 
@@ -160,18 +160,24 @@ function checkPipelines(text: string, { pipelines }: Outline): Addition | undefi
   if (codes === undefined || stdout === undefined) return undefined;
 
   const checked = pipelines.filter((pipeline) => !isQuestion(text, pipeline));
-  const edits = checked.flatMap((pipeline) => wrapMembers(pipeline, codes, stdout));
+  const edits = checked.flatMap((pipeline) => wrapMembers(text, pipeline, codes, stdout));
   return { setup: checked.length === 0 ? [] : [defineMember(codes), defineResult], edits };
 }
 
+const mayStopReading = /^\s*(?:head|sed|awk|[ef]?grep)(?![\w.-])/;
+
 /** The members write their codes to a pipe that `konverge_result` reads. Neither descriptor reaches their commands. */
-function wrapMembers({ start, bars, end }: Pipeline, codes: number, stdout: number): readonly Edit[] {
+function wrapMembers(text: string, { start, bars, end }: Pipeline, codes: number, stdout: number): readonly Edit[] {
+  const partialReaders = bars.flatMap((bar, i) => (mayStopReading.test(text.slice(bar + 1, end)) ? [i + 2] : []));
   const open = (position: number): string => `{ konverge_member ${position} && :; ( `;
   const close = `${codes}>&- ${stdout}>&-; }`;
   return [
     insert(start, `{ { konverge_pipe && :; ${open(1)}`),
     ...bars.map((bar, i) => ({ start: bar, end: bar + 1, text: ` ) ${close} | ${open(i + 2)}` })),
-    insert(end, ` ) >&${stdout} ${close}; } | konverge_result ${bars.length + 1}; } ${stdout}>&1`),
+    insert(
+      end,
+      ` ) >&${stdout} ${close}; } | konverge_result ${[bars.length + 1, ...partialReaders].join(' ')}; } ${stdout}>&1`,
+    ),
   ];
 }
 
@@ -185,11 +191,20 @@ const defineMember = (codes: number): string =>
     ),
   ].join('; ');
 
-/** Returns the code of the last member that has failed. It takes the number of members, and 141 is that of SIGPIPE. */
+/**
+ * Returns the code of the last member that has failed; 141 is that of SIGPIPE. It takes the number of members, and the
+ * positions of those that may stop reading. A writer reports before its pipe closes, so a reader that reports first has
+ * stopped early. Writers such as curl and xargs then give a code of their own, which is no failure either.
+ */
 const defineResult = [
-  'konverge_result() ( set -- "$1" 0 0',
-  'konverge_seen=0',
+  'konverge_result() ( konverge_count=$1 konverge_seen=0 konverge_closed=0',
+  'shift',
+  'IFS=" "',
+  'konverge_partial=" $* "',
+  'set -- "$konverge_count" 0 0',
   'while IFS=" " read -r konverge_from konverge_exit; do konverge_seen=$((konverge_seen + 1))',
+  '[ "$konverge_from" -gt "$konverge_closed" ] || continue',
+  'case $konverge_exit:$konverge_partial in 0:*" $konverge_from "*) konverge_closed=$konverge_from ;; esac',
   '[ "$konverge_from" = "$1" ] || { [ "$konverge_exit" != 141 ] && [ "${konverge_pipefail-}" != + ]; } || continue',
   '[ "$konverge_exit" = 0 ] || [ "$konverge_from" -lt "$2" ] || set -- "$1" "$konverge_from" "$konverge_exit"',
   'done',

@@ -29,6 +29,11 @@ describe.each(shells)('in %s', (shell) => {
   test.each([
     ['echo a; (exit 3); echo b', 3, 'a\n'],
     ['(exit 3) | cat; echo b', 3, ''],
+    ['(exit 3) | head -n 1; echo b', 3, ''],
+    ['(echo a; exit 3) | sed s/a/b/; echo c', 3, 'b\n'],
+    ['(yes || exit 23) | head -n 1; echo b', 0, 'y\nb\n'],
+    ['echo 1 | xargs yes 2>/dev/null | head -n 1 | cat; echo b', 0, '1\nb\n'],
+    ['yes | head -n 1 | (cat; exit 4)', 4, 'y\n'],
     ['if (echo a; exit 3) | grep a; then echo yes; fi', 0, 'a\nyes\n'],
     ['if ! (echo a; exit 3) | grep a; then echo no; fi', 0, 'a\n'],
     ['(echo a; exit 3) | grep -e a -q; (echo a; exit 3) | grep a >/dev/null; echo b', 0, 'b\n'],

@@ -51,7 +51,7 @@ export function planIniEdit(text: string, declared: DeclaredKeys): IniPlan {
 const doubtfulValue = (path: string, key: string, doubt: string): Fault =>
   fault('ini-unquoted-value', {
     message: `the value of ${fromByteString(key)} has what the reader of ${path} may take for ${doubt}`,
-    fix: 'write the value with the quotes or escapes that the program expects; accept ini-unquoted-value to write it as it is',
+    fix: "write the value with the quotes or escapes that the program expects; to write it as it is, accept ini-unquoted-value, or set continuation: 'none' for a file of variables",
   });
 
 /** Whether the last lines of each key have the declared text, so that the edit changes at most their spelling. */
@@ -81,7 +81,10 @@ function toLiteralEdit(text: string, declared: DeclaredKeys): IniEdit {
   };
 }
 
-const variablesPath = /^\/etc\/(default|sysconfig|conf\.d)\/|^\/etc\/environment$|\.(env|envrc|sh)$|\/\.env\.[^/]+$/;
+const shellPath = /^\/etc\/(default|sysconfig|conf\.d)\/|^\/etc\/environment$|\.(envrc|sh)$/;
+
+/** Its reader may be a shell, or `docker run --env-file`, which takes quotes for a part of the value. */
+const envPath = /\.env$|\/\.env\.[^/]+$/;
 
 const hasSpaces = ({ body, delimiter = 0 }: IniLine): boolean => /[ \t]/.test(body.charAt(delimiter - 1));
 const isVariable = ({ body }: IniLine): boolean => /^(export )?[A-Z_][A-Z\d_]*=/.test(body);
@@ -96,7 +99,7 @@ function showsShell(line: IniLine, { values }: DeclaredKeys): boolean {
 /** Returns undefined unless a shell may read the file. */
 function findShellStyle(text: string, declared: DeclaredKeys): Pick<IniEdit, 'dialect' | 'separator'> | undefined {
   const { path, values, separator, continuation } = declared;
-  const isByPath = variablesPath.test(path);
+  const isByPath = shellPath.test(path) || envPath.test(path);
   if (!isByPath && dialectOf(path).continuation !== undefined) return undefined;
 
   const lines = parseVariables(withoutMark(text), continuation !== 'none');
@@ -106,7 +109,7 @@ function findShellStyle(text: string, declared: DeclaredKeys): Pick<IniEdit, 'di
   if (lines.some(({ role }) => role === 'header') || !(isByPath || (!isSpaced && keys.some(isVariable))))
     return undefined;
 
-  const knowsQuotes = isByPath || keys.some((line) => showsShell(line, declared));
+  const knowsQuotes = shellPath.test(path) || keys.some((line) => showsShell(line, declared));
   const hasSyntax = continuation !== 'none' && separator !== ' = ' && !path.endsWith('.properties');
   const dialect: Dialect = {
     ...shellVariables,

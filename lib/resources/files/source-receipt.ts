@@ -41,9 +41,9 @@ const shortDigest = (text: string): string => hash('sha256', text).slice(0, 16);
 /** Another server with the same path is a mirror. A path may hold a token, so only its digest is stored. */
 const identify = (url: string): string => shortDigest(url.replace(/^[^/]*\/\/[^/?]*/, ''));
 
-/** The query parameters of S3, Google Cloud Storage, CloudFront and Azure that differ in each signed URL of one file. */
+/** The query parameters of S3, Google Cloud Storage, CloudFront, Azure and others that differ in each signed URL of one file. */
 const signing =
-  /^(x-amz-.*|x-goog-.*|(aws|google)access(key)?id|signature|expires|policy|key-pair-id|sig|s[etpvr]|sk(oid|tid|[estv])|(\w+_)?token)=/i;
+  /^(x-amz-.*|x-goog-.*|(aws|google)access(key)?id|signature|expires|expiry|jwt|hmac|nonce|policy|key-pair-id|sig|s[etpvr]|sk(oid|tid|[estv])|(\w+_)?token)=/i;
 
 function withoutSignature(url: string): string {
   const [base = '', ...query] = url.split(/[?&]/);

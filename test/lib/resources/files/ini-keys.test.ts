@@ -112,7 +112,8 @@ const readWithShell = (text: string) =>
 it('sh sees exactly the change that ini makes', () =>
   assertProperty([fc.array(assignment, { maxLength: 6 }), fc.constantFrom(null, 'new', "it's")], (rows, value) => {
     const before = rows.join('');
-    const { after } = editText(ini(env, { values: { B: value } }), before);
+    const resource = ini('/etc/default/shop', { values: { B: value } });
+    const { after } = editText(resource, before);
     expect(readWithShell(after)).toEqual(readWithShell(before).with(1, value ?? 'unset'));
-    expect(editText(ini(env, { values: { B: value } }), after)).toEqual({ after, notes: [] });
+    expect(editText(resource, after)).toEqual({ after, notes: [] });
   }));

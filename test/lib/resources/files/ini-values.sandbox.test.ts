@@ -24,7 +24,7 @@ const afterEquals = (row: string) => row.slice(row.indexOf('=') + 1);
 
 const readers: Record<string, Reader> = {
   sh: {
-    path: '/srv/.env',
+    path: '/etc/default/shop',
     read: (file, keys) =>
       rowsOf('sh', ['-ec', `. ${file}; printf '%s\\n' ${keys.map((key) => `"$${key}"`).join(' ')}`]),
   },
@@ -86,9 +86,19 @@ it.each(Object.entries(readers))(
 it.each(['a b', 'a#b', 'pa$word', '{"a":1}', "it's", String.raw`a\nb`])(
   'Node reads %s of a .env file unchanged',
   (value) => {
-    expect(parseEnv(editText(ini('/srv/.env', { values: { A: value } }), '').after)).toEqual({ A: value });
+    expect(parseEnv(editText(ini('/srv/.env', { values: { A: value } }), 'B="1"\n').after)).toEqual({
+      A: value,
+      B: '1',
+    });
   },
 );
+
+it('adds no quotes to a .env file whose reader may know none', () => {
+  const options = ini('/srv/.env', { values: { JAVA_OPTS: '-Xms1g -Xmx1g' } });
+  const working = 'JAVA_OPTS=-Xms1g -Xmx1g\n';
+  expect(editText(options, working)).toEqual({ after: working, notes: [] });
+  expect(editText(options, 'A=1\n').refusal).toContain('ini-unquoted-value');
+});
 
 const php = '/etc/php/8.2/fpm/php.ini';
 

@@ -65,7 +65,7 @@ const restart = tasks('reboot', async ({ ensure }) => {
   await ensure(waitFor('the lock', { until: sh`! flock -n /run/konverge.lock true`, seconds: 0, fix: '' }));
 });
 
-const lockOut = tasks('lock out', async ({ ensure }) => {
+const lockOut = tasks('lock-out', async ({ ensure }) => {
   await ensure(authorizedKeys(users.sudoer, [publicKey('a')], { exclusive: true }));
 });
 
@@ -80,7 +80,8 @@ const remove = tasks('remove', async ({ ensure }) => {
   );
 });
 
-const steps = [create, restart, lockOut, remove].filter(({ role }) => role === process.env['KONVERGE_TEST_STEP']);
+// A run selects one of these with --tags.
+const steps = [create, restart, lockOut, remove];
 
 await main(
   import.meta,

@@ -10,7 +10,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { changed, env, lab, listBoots, playbook, playbookArgs, type SiteRun, ssh } from '../e2e/site.ts';
 import { sshArguments } from '../lab/identity.ts';
 import { installCommand } from '../lab/install.ts';
@@ -25,18 +25,16 @@ const file = 'test/faults/system-playbook.ts';
 const slowly = { timeout: 180_000, interval: 2000 };
 
 describe.each(testHosts('mn02', 'mn03'))('%s', (host) => {
-  const args = (): readonly string[] => plainInventory([host], { user: users.sudoer });
+  const args = (step: string): readonly string[] => [...plainInventory([host], { user: users.sudoer }), '--tags', step];
 
   beforeAll(() => void lab('reset', host));
 
   function run(step: string, ...flags: readonly string[]): SiteRun {
-    vi.stubEnv('KONVERGE_TEST_STEP', step);
-    return playbook(file, ...args(), ...flags);
+    return playbook(file, ...args(step), ...flags);
   }
 
   function start(step: string, onLine: (line: string, kill: () => void) => void = () => {}): Promise<unknown[]> {
-    vi.stubEnv('KONVERGE_TEST_STEP', step);
-    const child = spawn(process.execPath, playbookArgs(file, args()), {
+    const child = spawn(process.execPath, playbookArgs(file, args(step)), {
       env: env(),
       stdio: ['ignore', 'pipe', 'ignore'],
     });
@@ -76,14 +74,14 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
   });
 
   it('sudo accepts the password of the new user, and rejects another', () => {
-    vi.stubEnv('KONVERGE_TEST_STEP', 'create');
-    const runWith = (password: string) => playbook(file, ...plainInventory([host], { user: 'k-ada', password }));
+    const runWith = (password: string) =>
+      playbook(file, ...plainInventory([host], { user: 'k-ada', password }), '--tags', 'create');
     expect(runWith('lab password of ada')).toMatchObject({ code: 0, recap: [{ changed: 0 }] });
     expect(runWith('another password').failures).toMatchObject([{ error: { code: 'BecomeFailed' } }]);
   });
 
   it('refuses to remove the key of its own login', () => {
-    expect(run('lock out').failures).toMatchObject([{ error: { code: 'Refused' } }]);
+    expect(run('lock-out').failures).toMatchObject([{ error: { code: 'Refused' } }]);
   });
 
   it('reboots, continues with the lock, and finds everything as it was', async () => {
@@ -119,8 +117,7 @@ git -c user.name=t -c user.email=t@example.com commit -qm one && chown -R 4100 .
       ssh(host, 'grep -l k-[adt] /etc/passwd /etc/group /etc/fstab; ls /etc/cron.d /etc/systemd/system | grep ^k-; :'),
     ).toBe('');
 
-    vi.stubEnv('KONVERGE_TEST_STEP', 'create');
-    const kills = await killAtEachChange({}, file, ...args());
+    const kills = await killAtEachChange({}, file, ...args('create'));
     expect(kills.length).toBeGreaterThanOrEqual(4);
 
     expect(run('create')).toMatchObject({ code: 0, failures: [] });

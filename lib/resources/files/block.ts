@@ -12,7 +12,13 @@ import { findJoinedLine } from './line-context.ts';
 import { validateOwnership } from './ownership.ts';
 import { isUnreadable } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
-import { findEndOfGlobals, findGlobalSetting, isSshdFile } from './sshd-config.ts';
+import {
+  findEndOfGlobals,
+  findGlobalSetting,
+  findIntendedMatch,
+  isSshdFile,
+  unclearScopeError,
+} from './sshd-config.ts';
 import { type DeclaredPart, withSshdFaults } from './sshd-settings.ts';
 import {
   afterMark,
@@ -97,6 +103,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
     refuse: (state) =>
       resource.refuse?.(state) ??
       unpairedMarkerError(state, name, custom) ??
+      (isGlobal && above === undefined ? scopeError(path, findPart(state, name, custom)) : undefined) ??
       joinedMarkerError(path, place(withoutMark(textOf(state))), name, custom),
   });
 }
@@ -193,6 +200,11 @@ function joinedMarkerError(path: string, text: string, name: string, custom?: Ma
   const [span] = findSpans(lines, toByteString(name), custom);
   const joined = span && findJoinedLine(path, lines, span[0]);
   return joined && refuseFault(joined);
+}
+
+function scopeError(path: string, { bodies, indexes }: DeclaredPart): KonvergeError | undefined {
+  const match = indexes.length === 0 ? findIntendedMatch(bodies) : undefined;
+  return match === undefined ? undefined : unclearScopeError(path, match, '`above`');
 }
 
 function findPart(state: TextState, name: string, custom?: Markers): DeclaredPart {

@@ -37,7 +37,7 @@ export function planIniEdit(text: string, declared: DeclaredKeys): IniPlan {
     const spelling = syntax(value, variables);
     const isInFile = (): boolean => findKeyLines(lines, key, literal).some((line) => valueOf(line) === value.text);
     // If the file already has this text, its syntax is at work there.
-    if (spelling.doubt !== undefined && (value.isSecret || !isInFile()))
+    if (spelling.doubt !== undefined && ((value.isSecret && syntax !== unprovenShellValues) || !isInFile()))
       faults.push(doubtfulValue(declared.path, key, spelling.doubt));
     return spelling.text;
   };

@@ -60,7 +60,7 @@ export function planLine(all: readonly TextLine[], desired: string, placement: P
 
   const isGlobal = isMeantGlobally(desired, placement);
   const position = (anchors.at(-1) ?? (isGlobal ? findEndOfGlobals(all, lines.length) : lines.length) - 1) + 1;
-  const preferred = anchors.length > 0 ? listBlocks(path, [...bodies.slice(0, position), desired]).at(-1) : undefined;
+  const preferred = anchors.length > 0 ? findBlockAt(path, search, position) : undefined;
 
   let candidates = found;
   if (isGlobal && (preferred ?? topLevel) === topLevel) candidates = selectGlobal(search, found, before);
@@ -75,6 +75,15 @@ export function planLine(all: readonly TextLine[], desired: string, placement: P
   const equal = candidates.filter((index) => bodies[index] === desired);
   const choices = equal.length > 0 && !isMatch({ body: desired, end: '' }) ? equal : candidates;
   return { replaced: replace === 'first' ? choices.slice(0, 1) : choices.slice(-1), position, ambiguous: [] };
+}
+
+/** Returns the block that a line at this position is meant for. A comment above it describes what follows. */
+function findBlockAt(path: string, { bodies, blocks, desired }: Search, position: number): Block | undefined {
+  const next = isActive(bodies[position - 1] ?? '')
+    ? -1
+    : bodies.findIndex((body, i) => i >= position && isActive(body));
+  if (next === -1) return listBlocks(path, [...bodies.slice(0, position), desired]).at(-1);
+  return blocks.includes(next) ? next : blocks[next];
 }
 
 /** Whether it is a setting of sshd that the author has neither indented nor placed below a `Match`. */

@@ -10,6 +10,7 @@ import { findJoinedLine, isContinued } from './line-context.ts';
 import { isMeantGlobally, keyOf, type LinePlan, planLine, withLine } from './line-placement.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
+import { findIntendedMatch, unclearScopeError } from './sshd-config.ts';
 import { type DeclaredPart, withSshdFaults } from './sshd-settings.ts';
 import { insertLines, lineMatcher, splitLines, type TextLine, toByteString, withoutMark } from './text-lines.ts';
 
@@ -93,6 +94,7 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
       const error =
         resource.refuse?.(state) ??
         ambiguityError(edit) ??
+        scopeError(edit) ??
         continuedLineError(edit) ??
         joinedLineError(edit) ??
         mergedBlocksError(path, textOf(state), place);
@@ -134,6 +136,18 @@ function ambiguityError({ path, ambiguous }: PlannedEdit): KonvergeError | undef
   return refused(`the lines ${ambiguous.map((index) => index + 1).join(', ')} of ${path} match, in different blocks`, {
     fix: "name the block with `after` or `before`, or set replace: 'first' or 'last'; edit() changes every block",
   });
+}
+
+function scopeError({ path, lines, desired, options, replaced }: PlannedEdit): KonvergeError | undefined {
+  const isPlaced = replaced.length > 0 || (options.before ?? options.after) !== undefined;
+  if (isPlaced || !isMeantGlobally(desired, { path })) return undefined;
+
+  const matches = lineMatcher(options.match);
+  const match = findIntendedMatch(
+    lines.map(({ body }) => body),
+    lines.flatMap((current, index) => (matches(current) ? [index] : [])),
+  );
+  return match === undefined ? undefined : unclearScopeError(path, match, '`before: /^Match /`');
 }
 
 /** The next run would then edit the lines of what is now another block. */

@@ -1,5 +1,6 @@
 // The layout of sshd_config(5): global settings, and then `Match` blocks. All strings are byte strings.
 
+import { type KonvergeError, refused } from '../../core/errors.ts';
 import type { TextLine } from './text-lines.ts';
 
 export const isSshdFile = (path: string): boolean => /\/sshd_config(\.d\/[^/]+)?$/.test(path);
@@ -22,6 +23,25 @@ export function listSshdBlocks(bodies: readonly string[]): readonly number[] {
     return -1;
   });
 }
+
+/**
+ * Returns the index of a `Match` for which a new setting may be meant, although that is not indented. As a global one,
+ * a setting such as `ForceCommand` would lock everybody out.
+ * @param replaceable - the indexes of the lines that the setting's pattern matches
+ */
+export function findIntendedMatch(bodies: readonly string[], replaceable: readonly number[] = []): number | undefined {
+  const last = bodies.findLastIndex((body) => keywordOf(body) !== undefined);
+  if (isMatch(bodies[last] ?? '') && !isMatchAll(bodies[last] ?? '')) return last;
+
+  const blocks = listSshdBlocks(bodies);
+  const unindented = replaceable.find((index) => isGlobalSetting(bodies[index] ?? ''));
+  return unindented === undefined ? undefined : blocks[unindented];
+}
+
+export const unclearScopeError = (path: string, match: number, option: string): KonvergeError =>
+  refused(`the new setting of ${path} may be global, or meant for the Match in line ${match + 1}`, {
+    fix: `indent it if it is meant for that Match; to make it global, set ${option}`,
+  });
 
 /** Returns the index of the first global setting that is above any `Match`, or -1. */
 export function findGlobalSetting(bodies: readonly string[]): number {

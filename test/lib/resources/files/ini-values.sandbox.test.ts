@@ -97,6 +97,9 @@ it('adds no quotes to a .env file whose reader may know none', () => {
   const options = ini('/srv/.env', { values: { JAVA_OPTS: '-Xms1g -Xmx1g' } });
   const working = 'JAVA_OPTS=-Xms1g -Xmx1g\n';
   expect(editText(options, working)).toEqual({ after: working, notes: [] });
+  expect(
+    editText(ini('/srv/.env', { values: { A: secret('a$b#c') }, mode: 0o600 }), 'A=a$b#c\n').refusal,
+  ).toBeUndefined();
   expect(editText(options, 'A=1\n').refusal).toContain('ini-unquoted-value');
 });
 

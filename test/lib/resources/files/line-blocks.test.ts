@@ -28,15 +28,15 @@ it.each<[string, string, LineOptions, string, string?]>([
     'adds it if `after` finds nothing',
     sshd,
     { ...forwarding, after: /^#X/ },
-    'Match User a\n',
-    'X yes\nMatch User a\n',
+    'Match User a\n B 1\n',
+    'X yes\nMatch User a\n B 1\n',
   ],
   [
     'adds it outside a managed block',
     sshd,
     forwarding,
-    '# BEGIN a\nA 1\nMatch User a\n',
-    'X yes\n# BEGIN a\nA 1\nMatch User a\n',
+    '# BEGIN a\nA 1\nMatch User a\n B 1\n',
+    'X yes\n# BEGIN a\nA 1\nMatch User a\n B 1\n',
   ],
   ['collapses below Match all', sshd, forwarding, 'X no\nMatch all\nX no\n', 'X yes\nMatch all\n'],
   ['appends an indented line', sshd, { line: '  X no' }, 'Match User a\n', 'Match User a\n  X no\n'],
@@ -130,7 +130,7 @@ it.each([
   ['Match User b\nX no', false],
   ['  X no', false],
 ])('a new block with %j goes above Match: %s', (content, isAbove) => {
-  const { after } = editText(block(sshd, { name: 'b', content }), 'Match User a\n');
+  const { after } = editText(block(sshd, { name: 'b', content }), 'Match User a\n B 1\n');
   expect(after.startsWith('# BEGIN b')).toBe(isAbove);
 });
 

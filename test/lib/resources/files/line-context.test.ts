@@ -2,6 +2,13 @@ import { expect, it } from 'vitest';
 import { block, blockAbsent, line } from '../../../../lib/resources/files/index.ts';
 import { editText } from '../../../support/edited-text.ts';
 
+it('a comment as `after` names the block below it', () => {
+  const text = (port: number) => `[client]\nport=1\n\n# the server\n[mysqld]\nport=${port}\n`;
+  const resource = line('/x', { line: 'port=2', match: /^port=/, after: /^# the server/ });
+  expect(editText(resource, text(1)).after).toBe(text(2));
+  expect(editText(resource, text(2)).after).toBe(text(2));
+});
+
 it.each([
   [line('/x', { line: 'B=1' }), 'A=1 \\\n'],
   [line('/x', { line: 'B=1' }), 'A=1 \\\nB=1\n'],

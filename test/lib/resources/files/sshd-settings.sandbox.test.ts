@@ -85,6 +85,22 @@ it('finds an earlier line, a later Match all, a file that is not included and an
   ]);
 });
 
+it('does not make a setting global that may be meant for a Match', async () => {
+  const web = await sandboxHost();
+  const unclear = 'may be global, or meant for the Match in line 1';
+  const command = 'ForceCommand internal-sftp';
+  await web.box.put(main, '');
+  for (const setting of [line(main, { line: command }), block(main, { name: 'a', content: command })])
+    await expect(web.run(({ ensure }) => ensure(line(main, { line: 'Match User a' }), setting))).rejects.toThrow(
+      unclear,
+    );
+  expect(await web.box.get(main)).toBe('Match User a\n');
+
+  await web.box.put(main, 'Match User a\nMaxSessions 2\n');
+  const sessions = line(main, { line: 'MaxSessions 3', match: /^MaxSessions/ });
+  await expect(web.run(({ ensure }) => ensure(sessions))).rejects.toThrow(unclear);
+});
+
 it('does not move a global line that is already below a Match', async () => {
   const host = await sshdMachine();
   const text = 'Match User ada\nPasswordAuthentication no\n# BEGIN a (konverge)\nMaxAuthTries 3\n# END a (konverge)\n';

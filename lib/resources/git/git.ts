@@ -335,6 +335,8 @@ if [ -e ${marker} ]; then
 fi
 ${fetchRef}
 echo "$commit" >${marker} || exit
+# A branch that is already at the commit stays checked out.
+{ [ ! "$force$unfinished" ] && [ "$(git rev-parse -q --verify HEAD)" = "$commit" ]; } ||
 git checkout -q --detach "\${force:---no-overwrite-ignore}" "$commit" || {
   # Unless git was killed or forced, it has refused before it changed a file.
   if [ $? -gt 128 ] || [ "$force" ]; then :; elif [ "$unfinished" ]; then echo "$unfinished" >${marker}; else rm -f ${marker}; fi

@@ -101,6 +101,8 @@ it.each(shells)('checks out the empty submodule of a plain clone, and notifies n
 
   await host.sh(sh`git -C /srv/app config --unset submodule.lib.update`);
   expect(notifiesFrom(app, await host.read(app.probe), noPriorChanges)).toBe(false);
+  await host.sh(sh`git -C /srv/app checkout -q -b own`);
   expect(await host.ensure(app)).toEqual(['check out the submodule lib']);
+  expect(await host.sh(sh`git -C /srv/app symbolic-ref --short HEAD`)).toBe('own');
   expect(await summarize(host)).toBe(released);
 });

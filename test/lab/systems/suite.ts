@@ -37,6 +37,17 @@ interface Exception {
 const exceptions: readonly Exception[] = [
   { files: /^busybox\./, reason: "It replaces the system's programs with BusyBox." },
   { files: /^ansible-takeover\./, reason: 'Ansible runs on the controller.' },
+  { files: /^files\/ini-values\./, reason: 'It runs no script, and the readers of its files run on the controller.' },
+  {
+    systems: ['debian11'],
+    titles: /(ChallengeResponse|KbdInteractive)Authentication no" wins over/,
+    reason: 'Before OpenSSH 8.7, these are two settings.',
+  },
+  {
+    systems: ['debian11'],
+    titles: /the role sysctl wins over Debian's files/,
+    reason: 'Its protect-links.conf sorts after every numbered file, so the role fails for those keys.',
+  },
   { files: /^compose\//, reason: needsEngine },
   { titles: /Docker Compose [\d.]+ resolves each value/, reason: needsEngine },
   {

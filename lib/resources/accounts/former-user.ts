@@ -10,7 +10,8 @@ import { findingsAfter } from '../findings.ts';
 
 const defineFormerUser = shellFile(new URL('./former-user.sh', import.meta.url));
 
-const recordOf = (name: string): string => `${rootStateDir}/closed-homes/${name}`;
+const recordDir = `${rootStateDir}/closed-homes`;
+const recordOf = (name: string): string => `${recordDir}/${name}`;
 const crontabDir = `${rootStateDir}/replaced-cron/crontabs`;
 
 /** Moving or re-owning a large home takes long. */
@@ -19,9 +20,20 @@ export const homeTimeout = 3600;
 export const printFormerFiles = (name: string): Script => sh`${defineFormerUser()}
 print_former_files ${name}`;
 
-/** Prints `closed-home HOME` if `retireFiles` has closed the user's home, and it is still closed. */
-export const printClosedHome = (name: string): Script =>
-  sh`[ ! -f ${recordOf(name)} ] || { read -r _ _ _ closed <${recordOf(name)}
+/** Sets `$record` to that of the declared home, whoever had it, or else to that of the user. */
+function findRecord(name: string, home: string | undefined): Script {
+  const own = sh`record=${recordOf(name)}`;
+  if (home === undefined) return own;
+  return sh`${own}
+for other in ${recordDir}/*; do
+  if [ -f "$other" ] && read -r _ _ _ closed <"$other" && [ "$closed" = ${home.replace(/\/+$/, '')} ]; then record=$other; fi
+done`;
+}
+
+/** Prints `closed-home HOME` if `retireFiles` has closed the user's or the declared home, and it is still closed. */
+export const printClosedHome = (name: string, home?: string): Script =>
+  sh`${findRecord(name, home)}
+[ ! -f "$record" ] || { read -r _ _ _ closed <"$record"
 [ "$(stat -c %u:%a "$closed")" != 0:700 ] || printf 'closed-home %s\n' "$closed"; }`;
 
 export const closedHomeOf = (findings: readonly string[]): string | undefined =>
@@ -60,8 +72,9 @@ export async function openHome(host: Writer, name: string, home: string): Promis
   const script = lines(
     defineSafePath(),
     defineFormerUser(),
+    findRecord(name, home),
     sh`home=$(awk -F : -v name=${name} '$1 == name { print $6; exit }' /etc/passwd)
-[ "\${home%/}" != ${home} ] || open_home ${name} ${recordOf(name)}`,
+[ "\${home%/}" != ${home} ] || open_home ${name} "$record"`,
   );
   await runWithExitCodes(host, script, safePathErrors(home), { what: `open ${home}`, timeout: homeTimeout });
 }

@@ -7,6 +7,7 @@
 #   key FINGERPRINT own PATH    Another file that sshd reads has this key.
 #   key FINGERPRINT shared PATH The same, for a link or a file that sshd also reads for other users.
 #   unsafe HOME                 sshd ignores the file, because others can write to the home.
+#   closed HOME                 The user cannot enter the home, and sshd reads the file as the user.
 #   disabled                    sshd accepts no keys.
 #   locked                      sshd refuses the user, whose password is locked.
 print_sshd_findings() {
@@ -33,6 +34,9 @@ print_sshd_findings() {
 
   case $config in *'pubkeyauthentication yes'*) ;; *'pubkeyauthentication no'*) echo disabled ;; esac
   if refuses_locked "$config" && getent shadow -- "$user" | grep -q '^[^:]*:!'; then echo locked; fi
+  case $uid:$managed in [1-9]*:"${home%/}"/*)
+    case $(ls -ldnL "$home" | awk '{ print $1, $3 }') in d???------[!+]0 | d???------.\ 0) printf 'closed %s\n' "$home" ;; esac ;;
+  esac
   case $config in *'strictmodes yes'*) ;; *) return 0 ;; esac
   case $managed in "${home%/}"/*) is_safe_home "$user" "$uid" "$home" || printf 'unsafe %s\n' "$home" ;; esac
 }

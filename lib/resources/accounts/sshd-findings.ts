@@ -33,6 +33,9 @@ export function listIgnoredKeyFaults(user: string, findings: readonly string[]):
     ...findingsAfter('unsafe', findings).map((home) =>
       because(`others can write to ${home}`, 'correct its owner and mode with directory()'),
     ),
+    ...findingsAfter('closed', findings).map((home) =>
+      because(`only root can enter ${home}`, 'correct its owner and mode with directory()'),
+    ),
     ...(findings.includes('disabled') ? [because('PubkeyAuthentication is off', 'turn it on in sshd_config')] : []),
     ...(findings.includes('locked')
       ? [

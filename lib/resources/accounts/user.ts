@@ -65,7 +65,7 @@ export function user(name: string, given: UserOptions = {}): UserResource {
         printExternal('passwd', [name]),
         printExternal('group', groups),
         locked === true ? printPasswordUses(name) : sh``,
-        printClosedHome(name),
+        printClosedHome(name, options.home),
         printObstacles(name),
       ),
       (findings, { entry }) => describeObstacles(entry, options, findings),
@@ -101,7 +101,7 @@ export function user(name: string, given: UserOptions = {}): UserResource {
   };
 }
 
-/** Returns the home that `userAbsent` has closed for this name, if the user gets it again. */
+/** Returns the home that `userAbsent` has closed, if the user has that name or declares that home. */
 function findHomeToOpen(state: UserState, options: UserOptions): string | undefined {
   const closed = closedHomeOf(findingsOf(state));
   const home = options.home ?? state.entry?.home;

@@ -29,7 +29,9 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
       expect(await host.faults(k.authorizedKeys('ada', [a], { exclusive: true }))).toEqual(remains);
       expect(await host.faults(k.authorizedKeysAbsent('ada', [b]))).toEqual([]);
 
-      await host.sh(sh`chmod o+w /home/ada`);
+      await host.sh(sh`chown 0 /home/ada; chmod 700 /home/ada`);
+      expect(await host.faults(keys)).toEqual(notes('only root can enter /home/ada'));
+      await host.sh(sh`chown ada /home/ada; chmod 757 /home/ada`);
       expect(await host.faults(keys)).toEqual(notes('others can write to /home/ada'));
       await configure('StrictModes no\nMatch User ada\nAuthorizedKeysFile /etc/ssh/keys/%u%%\nPubkeyAuthentication no');
       expect(await host.faults(keys)).toEqual(

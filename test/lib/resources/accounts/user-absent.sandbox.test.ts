@@ -110,6 +110,16 @@ for path in /home/al/diary /var/mail/al; do echo private >"$path"; chown al:al "
   },
 );
 
+it('opens a closed home for another user who declares it', async () => {
+  const host = await machine();
+  await host.sh(sh`chmod 755 /home; useradd -m -u 4121 al; echo notes >/home/al/diary; chown al /home/al/diary`);
+  await host.ensure(userAbsent('al'));
+
+  expect(await host.ensure(user('bo', { uid: 4122, home: '/home/al' }))).toContain('open /home/al again');
+  expect(await host.sh(sh`stat -c %U /home/al /home/al/diary`)).toBe('bo\nbo');
+  expect(await host.ensure(userAbsent('al'))).toEqual([]);
+});
+
 it('closes the home of an account that is already gone, without notifying handlers', async () => {
   const host = await machine();
   await host.sh(sh`useradd -m -u 4121 al; userdel al`);
@@ -167,7 +177,7 @@ it("removes one membership, but not the login user's in sudo", async () => {
 
 it('names the home that removeHome comes too late for', async () => {
   const host = await machine();
-  await host.sh(sh`useradd -m -u 4120 al; userdel al`);
+  await host.sh(sh`useradd -m -u 4123 al; userdel al`);
   expect(await host.notes(userAbsent('al', { removeHome: true }))).toEqual([expect.stringContaining('/home/al stays')]);
   await host.sh(sh`rm -r /home/al`);
   expect(await host.notes(userAbsent('al', { removeHome: true }))).toEqual([]);

@@ -5,6 +5,7 @@ import { getOrAdd, isObject } from '../core/objects.ts';
 import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
+import type { LocatedNote } from '../inventory/problems.ts';
 import { formatOrigin, type LeafTree, type Origin, toPlainValue, toVarTree, type VarTree } from '../inventory/tree.ts';
 import { resolveEnvTag } from '../inventory/yaml-tree.ts';
 import type { Environment } from '../secrets/identity.ts';
@@ -174,6 +175,10 @@ const misreadLiteral = {
   fix: "write it as 1000, 0.5, 'text' without escapes or ['a', 'b'], or move it to a YAML file in group_vars or host_vars",
   faultId: 'ini-literal',
 } as const;
+
+/** Returns the name of the var if the note is about a value that Ansible reads differently. */
+export const misreadVarOf = ({ faultId, path }: LocatedNote): string | undefined =>
+  faultId === misreadLiteral.faultId ? String(path[0]) : undefined;
 
 /**
  * Parses an INI value as a Python literal (number, quoted string, True, None, list, dict), or else keeps it as a string.

@@ -6,6 +6,7 @@ import { badInput } from '../core/errors.ts';
 import { getOrAdd, getOwn } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
 import { refuseVault } from '../inventory/decryption.ts';
+import { type LocatedNote, reportFaults } from '../inventory/problems.ts';
 import {
   formatOrigin,
   isSensitive,
@@ -19,6 +20,7 @@ import {
 import type { HostVarsReader } from '../inventory/types.ts';
 import { assertKnown } from '../inventory/unknown-vars.ts';
 import type { AnsibleContext } from './context.ts';
+import { misreadVarOf } from './ini.ts';
 import { Float, hasJinja, JinjaText, LazyDict, type LookUp, type LookupFiles, notSet } from './jinja/data.ts';
 import { JinjaError, unsupported } from './jinja/errors.ts';
 import { openLookupFiles } from './lookup-files.ts';
@@ -112,6 +114,7 @@ export function createJinjaVars(
       const tree = vars.get(name) ?? (fallback && (findTaskVar(name, host, vars, config) ?? fallback(name)));
       if (tree === undefined) return isSettingVar(name) ? notSet : undefined;
       assertKnown(host, name, tree);
+      if (playbookFolder !== undefined) reportMisreadValue(name, tree, inventory);
       return toData(
         mapLeaves(tree, (leaf) => decryptLeaf(leaf, context)),
         { onSensitive, files },
@@ -129,6 +132,13 @@ export function createJinjaVars(
     };
     return { files, hostVars, forTask: (host, fallback) => (name) => read(host, name, fallback) };
   };
+}
+
+/** In a repository, loading reports only the vars that a schema declares. Jinja can read all others too. */
+function reportMisreadValue(name: string, { origin }: VarTree, { notes }: ParsedInventory): void {
+  const isOfValue = (note: LocatedNote): boolean =>
+    misreadVarOf(note) === name && formatOrigin(note.origin) === formatOrigin(origin);
+  reportFaults(notes.filter(isOfValue), 1);
 }
 
 /** @throws BadInput if a file of the host's vars cannot be read */

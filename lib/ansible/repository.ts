@@ -5,15 +5,17 @@ import { memoize } from '../core/memoize.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
 import { omitVars } from '../inventory/group-schemas.ts';
-import { formatProblems, reportFaults } from '../inventory/problems.ts';
+import { formatProblems, type LocatedNote, reportFaults } from '../inventory/problems.ts';
+import { keysAt } from '../inventory/schema-paths.ts';
 import type { MapTree } from '../inventory/tree.ts';
 import type { AnsibleRepository, InventorySource, VarsSource } from '../inventory/types.ts';
 import { type Comparison, comparePlays, findMergedOverrides } from './compare-plays.ts';
 import { createContext } from './context.ts';
 import { type DeclaredVars, readDeclaredVars } from './declared-vars.ts';
 import { listGroupsOf } from './groups.ts';
-import { selectByName } from './ignored-vars.ts';
-import { listVars } from './jinja-vars.ts';
+import { isReserved, selectByName } from './ignored-vars.ts';
+import { misreadVarOf } from './ini.ts';
+import { type EvaluationSources, listVars } from './jinja-vars.ts';
 import { readRepositoryInventory } from './read-inventory.ts';
 import { type Contents, type Finisher, type Reading, type Selector, startReading, toReading } from './reading.ts';
 import { resolveWithAnsible } from './resolver/resolve.ts';
@@ -52,7 +54,7 @@ export function readRepository(
         repository,
         ansibleVersion,
         listedHosts,
-        notes: () => notes,
+        notes: () => withoutUnreadLiterals(notes, schema, sources),
         ignoreHint: schemaHint,
         ...createRoleVarReaders(sources, inventory.file),
       };
@@ -61,6 +63,21 @@ export function readRepository(
     finish,
   );
   return { hosts, groups, source };
+}
+
+/** Leaves out the fault `ini-literal` of the vars that no schema declares. They belong to Ansible, which reads them itself. */
+function withoutUnreadLiterals(
+  notes: readonly LocatedNote[],
+  schema: unknown,
+  { inventory, roleSchemas = () => [] }: EvaluationSources,
+): readonly LocatedNote[] {
+  const isDeclared = (name: string): boolean =>
+    (keysAt(schema, [])?.includes(name) ?? true) ||
+    inventory.hosts.keys().some((host) => roleSchemas(host).some(({ shape }) => Object.hasOwn(shape, name)));
+  return notes.filter((note) => {
+    const name = misreadVarOf(note);
+    return name === undefined || isReserved(name) || isDeclared(name);
+  });
 }
 
 /** The vars of each host are needed twice: to find those that need Ansible, and to load them. */

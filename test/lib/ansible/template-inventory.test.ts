@@ -1,6 +1,7 @@
 import { describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
 import { inFaultScope } from '../../../lib/core/faults.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
 import { isSecret, redact, reveal } from '../../../lib/core/secret.ts';
 import { groupVars } from '../../../lib/inventory/define.ts';
 import type { HostView } from '../../../lib/inventory/types.ts';
@@ -10,7 +11,7 @@ import { getFqdn, recordFqdn } from '../../../lib/resources/facts/fqdn.ts';
 import { fakeFacts } from '../../../lib/testing/hosts.ts';
 import { createRepository, encryptVault, vaultFiles, vaultValue } from '../../support/ansible-repository.ts';
 import { loadFromFolder } from '../../support/inventory.ts';
-import { loadProject } from './project.ts';
+import { listFaults, loadProject } from './project.ts';
 
 const files = {
   ...vaultFiles,
@@ -130,4 +131,30 @@ test('a var that the inventory sets must be passed, also as undefined', async ()
   const renderWith = (vars) => inFaultScope({}, () => renderTemplate(folder, name, jinja(vars), target));
   expect(() => renderWith({})).toThrow('reads port, which the inventory sets');
   expect([renderWith({ port: 80 }), renderWith({ port: undefined })]).toEqual(['80 2 [0]', '1 2 [0]']);
+});
+
+describe('an INI value that Ansible reads differently', () => {
+  const inventory = 'a\n[all:vars]\nports=80,443\nurl=x:{{ ports }}\n';
+  const ports = z.object({ ports: z.unknown() });
+  const misread = expect.stringMatching(/inventory:3:\d+: ports: has another value in Ansible/);
+  const loadWith = (options: Parameters<typeof loadProject>[1]) => {
+    resetProcessRun();
+    return loadProject(createRepository({ inventory }), { schema: z.strictObject({}), ...options });
+  };
+
+  test.each([
+    ['a schema', { schema: ports }],
+    ['a loose schema', { schema: z.record(z.string(), z.unknown()) }],
+    ["a role's schema", { roleVars: [{ schema: ports, hosts: 'all' }] }],
+    ['a declared var', { schema: z.object({ url: z.string() }) }],
+  ])('is a fault if %s reads it', async (_, options) => {
+    await loadWith(options);
+    expect(listFaults()).toEqual([misread]);
+  });
+
+  test('is no fault until a template reads it', async () => {
+    const { hosts, notes } = await loadWith({});
+    expect([notes, listFaults()]).toEqual([[], []]);
+    expect(() => inFaultScope({}, () => render('{{ hostvars.a.ports }}', hosts[0]))).toThrow('[ini-literal]');
+  });
 });

@@ -68,6 +68,14 @@ it('converts the runtime, the kubelet and then the proxy of a worker, without a 
   expect(text()).not.toContain('"unschedulable":true');
 });
 
+it("takes over the previous files without the project's takeOver", async () => {
+  const { plays, inventory } = await prepare();
+  const cp = inventory.hosts.find(({ name }) => name === 'cp') ?? assert.fail();
+  const step = plays.flatMap(({ steps }) => steps).find(({ role }) => role === 'containerd') ?? assert.fail();
+  expect(cp.vars.takeOver).not.toBe(true);
+  expect(step.prepare(cp, inventory.hosts).vars).toMatchObject({ takeOver: true });
+});
+
 it('drains a node first if its runtime gets another version', async () => {
   const { run, text } = await prepare({ vars: { versions: { containerd: '2.2.7' } } });
   await run('Adopt workers', 'worker');

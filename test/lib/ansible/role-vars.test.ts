@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 import { z } from 'zod';
 import { roleVars } from '../../../lib/ansible/role-vars.ts';
+import { resetProcessRun } from '../../../lib/core/run.ts';
+import { defineRole } from '../../../lib/index.ts';
 import { createRepository, vaultFiles, vaultValue } from '../../support/ansible-repository.ts';
-import { loadProject } from './project.ts';
+import { listFaults, loadProject } from './project.ts';
 
 const cache = z.object({ port: z.number().default(6379), url: z.coerce.string().optional() });
 
@@ -47,4 +49,12 @@ test.each([
       details: expect.objectContaining({ fix: expect.stringMatching(fix) }),
     }),
   );
+});
+
+test('the other vars of the inventory are no unknown vars of the role', async () => {
+  resetProcessRun();
+  const { hosts } = await load('port: 1\nmotd: hello\nother: 2', { schema: z.strictObject({ motd: z.string() }) });
+  const step = defineRole({ name: 'cache', vars: cache, run: async () => undefined }).for(roleVars(cache));
+  const prepared = hosts.filter(({ name }) => name === 'w1').map((host) => step.prepare(host, hosts).vars);
+  expect([prepared, listFaults()]).toEqual([[{ port: 1 }], []]);
 });

@@ -171,7 +171,8 @@ describe('readers that differ from the list', () => {
     ]);
     const files = { 'all.yaml.age': text, '/.age-recipients': production.recipient };
     const { run } = createProject({ key: production.key, files });
-    expect(await run(['--check'], bookOf(tasks('idle', async () => undefined)))).toMatchObject({ code: 0 });
+    for (const args of [[], ['--check']])
+      expect(await run(args, bookOf(tasks('idle', async () => undefined)))).toMatchObject({ code: 0 });
   });
 
   test('a value that was copied to a file with another list is a fault only there', async () => {

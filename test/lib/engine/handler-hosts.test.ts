@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { fakeHosts, host } from '../../../entries/testing.ts';
 import { currentRun } from '../../../lib/core/run.ts';
-import { type AnyResource, acceptNotes, file, onChange, pkg, service, sh, tasks } from '../../../lib/index.ts';
+import { type AnyResource, acceptNotes, command, file, onChange, pkg, service, sh, tasks } from '../../../lib/index.ts';
 import { captureWarnings } from '../core/warnings.ts';
 
 const config = file('/etc/shop.conf', { content: 'new\n' });
@@ -46,6 +46,11 @@ test('--check finds it, also if the resource is on the other host and the handle
 test.each([
   ['`on` names the same host', ensureOn('web1', drain), []],
   ['the resource is ensured on both hosts', ensureOn('lb1', config, drain), []],
+  [
+    'a command with unless does the work',
+    ensureOn('lb1', command('drain', { run: sh`drain`, unless: sh`drained` })),
+    [],
+  ],
   ['the role does not ensure the resource', tasks('reload', ({ ensure }) => ensure(drain)), []],
   ['the handler accepts it', ensureOn('lb1', acceptNotes({ ...drain }, 'handler-on-other-host')), []],
   ['the project accepts it', ensureOn('lb1', drain), ['handler-on-other-host']],

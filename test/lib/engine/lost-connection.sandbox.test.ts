@@ -1,7 +1,9 @@
 // test/faults/lost-connection.servers.test.ts cuts each command of every resource.
 
 import { expect, test, vi } from 'vitest';
-import { acceptNotes, command, output, secret, sh } from '../../../lib/index.ts';
+import { connectionLost } from '../../../lib/core/errors.ts';
+import { reportUnknownResult } from '../../../lib/engine/ensure-steps/lost-command.ts';
+import { acceptNotes, command, onChange, output, secret, sh } from '../../../lib/index.ts';
 import { machine } from '../resources/machine.ts';
 import { runWithCut, startServer, transports } from './cut-connection.ts';
 
@@ -118,4 +120,11 @@ test.each([
 ])('a command without an exit code whose check passes, with %j accepted', async (ids, expected) => {
   const result = await ensureWithCut(acceptNotes(command('work', { unless, run: endShell }), ...ids), noCut);
   expect(result).toMatchObject({ ...expected, runs: '1' });
+});
+
+test('a lost result is no fault for a handler, whose record proves its success', () => {
+  const work = command('work', { unless, run: count });
+  const lost = connectionLost('work may have run');
+  expect(() => reportUnknownResult(work, lost)).toThrow('may have run');
+  expect(() => reportUnknownResult(onChange('after', { of: [work], run: count }), lost)).not.toThrow();
 });

@@ -28,6 +28,7 @@ it('reports a source on a file system without modes', async () => {
 it.each([
   [{ a: 0o777, b: 0o666 }, 0o777],
   [{ a: 0o777 }, 0o755],
+  [{ a: 0o755, b: 0o755 }, 0o755],
   [{}, 0o777],
 ])('accepts other modes: %j in %d', async (modes, directoryMode) => {
   expect((await list(modes, directoryMode)).faults).toEqual([]);

@@ -10,11 +10,13 @@ import {
   line,
   onChange,
   output,
+  reboot,
   type Script,
   service,
   sh,
   tasks,
   timer,
+  waitFor,
   withRollback,
 } from '../../../lib/index.ts';
 import { verbatimScript } from '../../../lib/script/sh.ts';
@@ -56,6 +58,20 @@ test('unless gives the exit code of its last command', async () => {
   const host = await sandboxHost();
   const check = command('x', { run: sh`false`, unless: sh`false; false | true` });
   expect(await host.run(({ ensure }) => ensure(check))).toEqual([]);
+});
+
+test('until, when and a probe go on after a failed statement', async () => {
+  const host = await machine();
+  const script = sh`false; false | echo reached`;
+  expect(await host.ensure(waitFor('x', { until: script, seconds: 5, fix: 'wait' }))).toEqual([]);
+  expect(await host.check(reboot({ when: script }))).toEqual(['reboot for its condition']);
+
+  const { run } = await sandboxHost();
+  let printed = '';
+  await run(async ({ read }) => {
+    printed = await read({ script, parse: String });
+  });
+  expect(printed).toBe('reached\n');
 });
 
 test('a test of a role sees the script as it is written', async () => {

@@ -95,6 +95,25 @@ export const inventory = fromAnsible('inventory', { repository: import.meta.dirn
   ]);
 });
 
+it('an undeclared false is no fault for a playbook, which gets it as Ansible does', async () => {
+  const { run, runOriginal, takeLog } = createRepository(oldest, {
+    'site.yml': `- { hosts: h1, tasks: [${log('{{ wipe is string }}')}] }`,
+  });
+  const expected = await runOriginal('site.yml', '-e', 'wipe=false');
+  const { code } = await run([ansiblePlaybook('site.yml')], ['-e', 'wipe=false']);
+  expect([code, expected, takeLog()]).toEqual([0, ['h1 True'], expected]);
+});
+
+it('tags that cannot be compared with those of a port are only a note', async () => {
+  const { run } = createRepository(oldest, {
+    'site.yml': '- { hosts: h1, roles: [{ role: web, tags: config }] }',
+    'roles/web/tasks/main.yml': '- [not, a, task',
+  });
+  const steps = [tasks('web', async () => {}, { tags: ['config'] }), ansiblePlaybook('site.yml', { without: ['web'] })];
+  const { code, stdout, stderr } = await run(steps, ['--validate', '--tags=config']);
+  expect([code, stdout + stderr]).toEqual([0, expect.stringContaining('were not compared')]);
+});
+
 it('selects the same tasks of a port as Ansible does of its role', async () => {
   const tagsOf = { plain: [], conf: ['a', 'b'], check: ['always'], wipe: ['never', 'c'] } as const;
   const entries = Object.entries(tagsOf);

@@ -220,6 +220,12 @@ test('checks a project without a package of the option types', async () => {
   ]);
 });
 
+test('a JavaScript playbook without a tsconfig.json is no fault', async () => {
+  const { folder } = await createProject({ 'site.js': "export let port = 80;\nport = 'http';\n" });
+  rmSync(join(folder, 'tsconfig.json'));
+  expect(await checkTypes(folder, [join(folder, 'site.js')])).toEqual([]);
+});
+
 test('a check that cannot run is a fault', async () => {
   const { folder, write, check } = await createProject({
     'site.ts': `import 'roles';\n${wrong}`,

@@ -41,22 +41,24 @@ export async function createMachine() {
   };
 }
 
-export function writeSettings(project: string, id: string | null, accept: readonly string[] = []): void {
+export function writeSettings(project: string, id: string | null, accept: readonly string[] = [], name?: string): void {
   const konverge = { id: id ?? undefined, accept };
-  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge }));
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ name, type: 'module', konverge }));
 }
 
 export async function createProject({
   id = 'shop',
+  name: packageName,
   accept = [],
   hosts = ['web1'],
 }: {
   id?: string | null;
+  name?: string;
   accept?: string[];
   hosts?: string[];
 } = {}) {
   const project = await tempDir();
-  writeSettings(project, id, accept);
+  writeSettings(project, id, accept, packageName);
   mkdirSync(join(project, 'group_vars'));
   const entry = (i: number) => ({ address: `127.0.0.${i + 1}`, local: true, become: { method: 'none' } }) as const;
   const inventory = defineInventory({

@@ -138,6 +138,13 @@ test('another checkout shares the record, and another project has its own', asyn
   expect((await other(empty)).names).toEqual(['old']);
 });
 
+test('an id wins over the name of the package', async () => {
+  const { file } = await createMachine();
+  const [shop, other] = [await createProject({ name: 'infra' }), await createProject({ name: 'infra', id: 'other' })];
+  await shop([role('app', file('old'))]);
+  expect([(await other(empty)).names, (await shop(empty)).names]).toEqual([[], ['old']]);
+});
+
 test('an item is accepted for all hosts or for one', async () => {
   const { path } = await setUp();
   for (const [prefix, exitCode] of [

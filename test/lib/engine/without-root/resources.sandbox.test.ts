@@ -146,6 +146,15 @@ test('--check only gives notes for what the user cannot read, and for its handle
   await expect(run(resources)).rejects.toThrow('needs root');
 });
 
+test('--check does not fail for a removal below a directory that the user cannot read', async () => {
+  const box = await machine();
+  const run = await asAda(box);
+  await box.sh(sh`mkdir -m 700 /etc/private; : >/etc/private/a`);
+  const resources = [k.absent('/etc/private/a'), k.absent('/etc/none/a')];
+  expect(await run(resources, true)).toEqual(['absent /etc/private/a', expect.stringContaining('needs root')]);
+  await expect(run(resources)).rejects.toThrow('needs root');
+});
+
 /** A stub for user@.service, without PAM and logind. The instance that it starts is real. */
 const userManager = `[Service]
 Type=notify

@@ -9,7 +9,7 @@ import { parsePublicKey } from '../../../../lib/resources/accounts/public-keys.t
 import { publicKey } from '../../../support/public-key.ts';
 import { sessionOn, shells } from '../../../support/resource-harness.ts';
 import { startSshd } from '../../../support/sshd.ts';
-import { createProject, role } from '../../engine/undeclared/project.ts';
+import { bookOf, createProject, role } from '../../engine/undeclared/project.ts';
 import { type Machine, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
@@ -121,6 +121,18 @@ it("a list spares another tool's key, one of another role, an accepted one and t
     await run([[user('ada'), authorizedKeys('ada', []), userAbsent('bob')], authorizedKeys('ada', [moved])]),
   ).toEqual([]);
   expect(await host.sh(sh`wc -l </home/ada/.ssh/authorized_keys`)).toBe('3');
+});
+
+it('a list spares a key that another playbook declares', async () => {
+  const host = await machine();
+  await playbookOn(host);
+  const run = await createProject();
+  const runAs = (name: string, keys: string[]) =>
+    run(bookOf([role('keys', user('ada'), authorizedKeys('ada', keys))], name));
+  for (const name of ['site', 'admins']) await runAs(name, [other]);
+
+  expect(await runAs('site', [])).toMatchObject({ exitCode: 0, failures: [] });
+  expect(await host.get('/home/ada/.ssh/authorized_keys')).toBe(`${other}\n`);
 });
 
 it('keys that sshd ignores fail the host, unless a later step, a Match block or a lock explains that', async () => {

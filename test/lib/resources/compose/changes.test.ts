@@ -2,7 +2,9 @@
 
 import { describe, expect, test } from 'vitest';
 import { compose, composeAbsent } from '../../../../lib/index.ts';
+import { healthCheck } from '../../../../lib/resources/compose/health.ts';
 import type { CommandResult, Writer } from '../../../../lib/resources/contract.ts';
+import { execution } from '../../../../lib/resources/exec-options.ts';
 import { formatSections } from '../../../../lib/script/sections.ts';
 import { noPriorChanges, runOn } from '../../../support/resource-harness.ts';
 import { shortTimeout, stubCommands } from '../../../support/stub-commands.ts';
@@ -153,4 +155,15 @@ test.each([shop, composeAbsent('shop')])('the probe of $kind waits while Docker 
   const stubs = { docker: ':', systemctl: 'echo activating; exit 3', timeout: 'exit 124' };
   const { code, stderr } = await runOn('dash', probe.script, { path: [await stubCommands(stubs)] });
   expect([code, stderr.toString()]).toEqual([0, '']);
+});
+
+test.each([
+  [['starting'], []],
+  [['unhealthy', 'healthy'], []],
+  [['unhealthy', 'unhealthy'], ['container-not-working']],
+])('a started container whose health at the end of the run is %j has the faults %j', (looks, ids) => {
+  const web = { id: 'a', name: 'web-1', service: 'web', status: 'running' };
+  const check = healthCheck({ name: 'shop', engine: 'docker', exec: execution('shop', {}) }, [], [web], []);
+  const rows = looks.map((Status) => `a 0 ${JSON.stringify({ Status: 'running', ExitCode: 0, Health: { Status } })}\n`);
+  expect(check?.judge(Buffer.from(rows.join(''))).map(({ id }) => id)).toEqual(ids);
 });

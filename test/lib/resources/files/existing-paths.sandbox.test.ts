@@ -121,3 +121,13 @@ it('an ACL that denies the named group fails the host, and is not widened', asyn
   expect(await write({ mode: 0o640 })).toEqual([]);
   expect(await web.shell(sh`getfacl -cp /etc/a`)).toContain('group::---');
 });
+
+it.each([
+  ['/etc/resolv.conf', '../run/systemd/resolve/stub-resolv.conf'],
+  ['/etc/localtime', '/usr/share/zoneinfo/UTC'],
+])('symlink replaces the regular file %s', async (path, target) => {
+  const web = await sandboxHost();
+  await web.shell(sh`rm -f ${path}; echo old >${path}`);
+  expect(await web.run(({ ensure }) => ensure(k.symlink(path, target)))).toEqual([`symlink ${path}`]);
+  expect(await web.shell(sh`readlink ${path}`)).toBe(`${target}\n`);
+});

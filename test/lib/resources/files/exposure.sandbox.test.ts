@@ -1,4 +1,5 @@
 import { generateKeyPairSync } from 'node:crypto';
+import { chmodSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import * as k from '../../../../lib/index.ts';
 import { makeTree } from '../../../support/file-trees.ts';
@@ -45,4 +46,12 @@ it('spares text that only mentions a key, has a part of a secret, or has one tha
     return ensure(k.file(path, { content: "grep -- '-----BEGIN PRIVATE KEY-----' postgres 0abc1234\n" }));
   });
   expect(await run).toHaveLength(1);
+});
+
+it('spares a source with mode 0600 that has no secret', async () => {
+  const web = await sandboxHost();
+  const from = makeTree(await tempDir(), { a: 'port 80\n' });
+  chmodSync(`${from}/a`, 0o600);
+  await web.run(({ ensure }) => ensure(k.file('/etc/a', { from: `${from}/a` }), k.tree('/etc/demo', { from })));
+  expect(await web.shell(k.sh`stat -c %a /etc/a ${path}`)).toBe('644\n644\n');
 });

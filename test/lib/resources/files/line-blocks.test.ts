@@ -11,6 +11,7 @@ const maps = 'http {\n  map $a $b {\n    default "{";\n    x 1;\n  }\n  map $a $
 const servers = 'server\n{\n  name a;\n  root /a;\n}\nserver\n{\n  name b;\n  location / {\n    root /l;\n  }\n}\n';
 const hosts = '<VirtualHost *:80>\nRoot /a\n</VirtualHost>\n<VirtualHost *:443>\nRoot /b\n</VirtualHost>\n';
 const yaml = 'a:\n  port: 1\nb:\n  port: 2\n';
+const mongod = 'storage:\n  dbPath: /var/lib/mongodb\n\n# network interfaces\nnet:\n  port: 27017\n';
 
 it.each<[string, string, LineOptions, string, string?]>([
   ['keeps a restriction of Match', sshd, forwarding, 'X yes\nMatch Group sftp\n    X no\n'],
@@ -40,6 +41,13 @@ it.each<[string, string, LineOptions, string, string?]>([
   ],
   ['collapses below Match all', sshd, forwarding, 'X no\nMatch all\nX no\n', 'X yes\nMatch all\n'],
   ['appends an indented line', sshd, { line: '  X no' }, 'Match User a\n', 'Match User a\n  X no\n'],
+  [
+    'adds a line to the Match that `after` names',
+    sshd,
+    { line: 'X no', after: /^Match User a/ },
+    'Match User a\n',
+    'Match User a\nX no\n',
+  ],
   ['appends a Match', sshd, { line: 'Match User b' }, 'Match User a\n', 'Match User a\nMatch User b\n'],
   [
     'edits the Match that `after` names',
@@ -98,6 +106,13 @@ it.each<[string, string, LineOptions, string, string?]>([
     { line: 'x=1', match: /^x=/, after: /^;x=/ },
     '[a]\n;x=0\n[b]\nx=0\n',
     '[a]\n;x=0\n[b]\nx=1\n',
+  ],
+  [
+    'follows a comment to the block that it introduces',
+    '/etc/mongod.conf',
+    { line: '  port: 27018', match: /^\s*port:/, after: /^# network interfaces/ },
+    mongod,
+    mongod.replace('27017', '27018'),
   ],
   ['prefers a comment at its own depth', '/x', forwarding, '#X no\na {\n  X no\n}\n', 'X yes\na {\n  X no\n}\n'],
   ['takes no stray indentation for a block', '/x', { line: 'x=1', match: /^\s*x=/ }, 'x=0\na=1\n  x=2\n', 'x=1\na=1\n'],

@@ -286,6 +286,11 @@ test.each<[string, FirewallRuleOptions, Record<string, string>]>([
   expect(fault?.id).toBe(state === 'present' && options.from ? 'firewall-wider-rule' : undefined);
 });
 
+test('a public port with a further rule for one network is no fault', () => {
+  const rules = [firewallRule('2222/tcp'), firewallRule('2222/tcp', { from: '10.0.0.0/24' })];
+  expect(rules.map((rule) => rule.probe.faults?.(stateOf(rule, ufw(anyone, office))))).toEqual([[], []]);
+});
+
 test.each([
   ['a wider network', { from: '10.0.0.0/8' }, ufw(office.replace('/24', '/8'), office), true],
   ['another network', { from: '10.1.0.0/24' }, ufw(office.replace('10.0', '10.1'), office), false],

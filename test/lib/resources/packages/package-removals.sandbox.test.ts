@@ -41,6 +41,7 @@ beforeAll(async () => {
     ...common,
     { name: 'rival', version, head: ['Conflicts: wall, sudo'] },
     { name: 'sudo', version },
+    { name: 'newrpc', version, provides: ['portmap'], head: ['Conflicts: nfs'] },
   ]);
   repos.dnf = await rpmRepository(dir, [
     ...common,
@@ -219,6 +220,28 @@ echo 'deb [trusted=yes] copy:/opt/repo ./' >/etc/apt/sources.list; apt-get updat
     ]);
     expect(await run(box, [role('app', pkg('rival'))])).toEqual([
       'Refused: installing rival removes sudo, which konverge needs to manage the host [vital-package-removed]',
+    ]);
+  });
+
+  test('a vital package may be replaced if its removal is declared', async () => {
+    const box = await host('apt', 'sudo');
+    const steps = [role('app', pkg('rival')), role('base', pkgAbsent('sudo'))];
+    expect(await run(box, steps)).toEqual(['install rival, remove sudo (conflict) (1.0-1)']);
+  });
+
+  test('a conflict with a package that has a running service is only a note', async () => {
+    const box = await host('apt', 'nfs');
+    await stubRunningService(box, 'apt', 'nfs');
+    expect(await run(box, [role('app', pkg('newrpc'))])).toEqual([
+      alsoRemoves('installing newrpc', 'nfs'),
+      'install newrpc, remove nfs (conflict) (1.0-1)',
+    ]);
+  });
+
+  test('a provider of a declared package is removed if another one stays', async () => {
+    const box = await host('apt', 'rpc', 'newrpc');
+    expect(await run(box, [role('base', pkg('portmap')), role('app', pkgAbsent('rpc'))])).toEqual([
+      'remove rpc (1.0-1)',
     ]);
   });
 

@@ -234,6 +234,7 @@ mkdir -p /etc/dnf/plugins; echo 'db-0:1.0-1.*' >/etc/dnf/plugins/versionlock.lis
     const faultsOf = async (resource) => resource.probe.faults(await probeOn('dash', resource, box));
     expect(await faultsOf(pkg('db', { hold: false }))).toMatchObject([{ id: 'package-locked' }]);
     expect(await faultsOf(pkg('db'))).toEqual([]);
+    expect(await faultsOf(pkgUpgrade())).toEqual([]);
     expect(await notesOf(box, pkgAbsent('shell'))).toEqual([expect.stringContaining('client provides shell')]);
     await box.inside(sh`sed -i s/best=False/best=True/ /etc/dnf/dnf.conf`);
     await expect(check(box, pkgUpgrade())).rejects.toMatchObject(failure('nothing provides nothing'));

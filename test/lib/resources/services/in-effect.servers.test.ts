@@ -46,6 +46,15 @@ test('so does an instance of a template, but not a drop-in that repeats a value'
   await expect(host.run(dropIn(2))).rejects.toThrow('app@a.service is still running with its previous Nice');
 });
 
+test('a drop-in with restartOn: [] is no fault, and restarts nothing', async () => {
+  const host = await createHost({ db: body });
+  const showInvocation = sh`systemctl start db; systemctl show -p InvocationID db`;
+  const started = await host.sh(showInvocation);
+  const limits = unit('db.service', { dropIn: 'limits', content: '[Service]\nLimitNOFILE=1024\n' });
+  expect(await host.faults(limits, service('db', { running: true, restartOn: [] }))).toEqual([]);
+  expect(await host.sh(showInvocation)).toBe(started);
+});
+
 test('a changed socket listens again, also after a rollback, or fails the host while its service runs', async () => {
   const host = await createHost({ web: body });
   const socket = (name: string) => unit('web.socket', { content: `[Socket]\nListenStream=/run/${name}\n` });
@@ -78,6 +87,7 @@ test('a misspelled or misplaced key is refused before the file is written', asyn
   const spared =
     'ProtectHome=yes\nMemoryZSwapMax=1M\nRestartSteps=2\nX-Usr=a\nEnvironment=A=1 \\\n Usr=b\n[X-Own]\nUser=a';
   expect(await host.faults(app(spared))).toEqual([]);
+  expect(await host.faults(app('ProtectHome=future')), 'a value of a newer systemd').toEqual([]);
 });
 
 test('enabled: true fails for a unit in /etc that nothing starts', async () => {
@@ -94,6 +104,12 @@ test('enabled: true fails for a unit in /etc that nothing starts', async () => {
   ];
   const packaged = service('packaged', { enabled: true });
   expect(await host.faults(enabled('job'), schedule, enabled('bus', 'BusName=org.example.A\n'), packaged)).toEqual([]);
+
+  const socket = [
+    unit('web.socket', { content: '[Socket]\nListenStream=/run/web\n' }),
+    service('web.socket', { running: true }),
+  ];
+  expect(await host.faults(enabled('web'), socket)).toEqual([]);
 });
 
 test('a handler or a drop-in of a unit that is missing at the end fails the host', async () => {
@@ -135,4 +151,27 @@ test('a cron job fails the host while cron is stopped (the daemon is a stub)', a
   expect(await host.faults(job, service('cron', { running: false }))).toEqual([]);
   const start = command('start', { unless: sh`systemctl is-active cron`, run: sh`systemctl start cron` });
   expect(await host.faults(job, start)).toEqual([]);
+});
+
+test('a cron job whose user has been removed fails the host, unless a later step creates it (the daemon is a stub)', async () => {
+  const host = await createHost({ cron: body });
+  await host.stub('crond', ':');
+  const ada = k.user('ada', { createHome: false });
+  const job = k.cronJob('job', { schedule: '@daily', user: 'ada', run: sh`true` });
+  await host.run(ada, service('cron', { running: true }), job);
+  await host.sh(sh`userdel ada`);
+  expect(await host.faults(job)).toEqual(['cron-job-not-running']);
+  expect(await host.faults(job, ada)).toEqual([]);
+});
+
+test('ssh.socket on another port fails the host, unless a later step restarts it (sshd is a stub)', async () => {
+  const host = await createHost({ ssh: body, 'ssh.socket': '[Socket]\nListenStream=22\n' });
+  await host.stub('sshd', 'echo listenaddress 0.0.0.0:2200');
+  await host.stub('ss', 'exec nsenter -t 1 -n /bin/ss "$@"');
+  await host.sh(sh`systemctl start ssh.socket`);
+  const sshd = service('ssh', { running: 'any' });
+  expect(await host.faults(sshd)).toEqual(['sshd-socket-differs']);
+
+  const port = unit('ssh.socket', { dropIn: 'port', content: '[Socket]\nListenStream=\nListenStream=2200\n' });
+  expect(await host.faults(sshd, port, service('ssh.socket', { restartOn: [port] }))).toEqual([]);
 });

@@ -1,7 +1,8 @@
 // Each resource is up to date here, and the host has something that keeps it from having an effect.
 
 import { expect, it } from 'vitest';
-import { absent, file, kernelModule, mount, sh, sysctls, timezone } from '../../../../lib/index.ts';
+import { absent, command, file, kernelModule, line, mount, sh, sysctls, timezone } from '../../../../lib/index.ts';
+import { describeMount } from '../../../../lib/resources/system/mount-notes.ts';
 import { sysctl } from '../../../../roles/sysctl/index.ts';
 import { sandbox } from '../../../support/sandbox.ts';
 import { sandboxHost } from '../../../support/sandbox-host.ts';
@@ -54,7 +55,7 @@ it('sysctls fails for a file that overrides a key at boot', async () => {
   expect(await host.finalFaults(last)).toEqual([]);
 });
 
-it("the role sysctl wins over Debian's files, and a run may remove or declare a later one", async () => {
+it("the role sysctl wins over Debian's files, and a run may remove, correct or declare a later one", async () => {
   const { box, run, shell } = await sandboxHost({ folders: sysctlFolders });
   await box.put('/proc/sys/fs/protected_fifos', '1\n');
   await box.put('/etc/sysctl.conf', 'fs.protected_fifos = 0\n');
@@ -70,6 +71,9 @@ it("the role sysctl wins over Debian's files, and a run may remove or declare a 
 
   const own = sysctls('99-zz.conf', settings);
   await run(({ ensure }) => ensure(own, file(late, { content })));
+  const correction = line(late, { line: 'fs.protected_fifos = 2', match: /^fs/ });
+  expect(await run(({ ensure }) => ensure(own, correction))).toHaveLength(1);
+  await box.put(late, content);
   expect(await run(({ ensure }) => ensure(own, absent(late)))).toHaveLength(1);
 });
 
@@ -83,6 +87,21 @@ echo kernel/built-in.ko >/lib/modules/$(uname -r)/modules.builtin`);
   expect(await host.finalFaults(kernelModule(['a-b', 'c', 'built_in'], { persist: 'a' }))).toEqual([
     'module-not-loaded-at-boot: a-b is not loaded at boot, because of "blacklist a_b"',
   ]);
+});
+
+it('kernelModule passes if a later step removes the rule', async () => {
+  const { box, run, shell } = await sandboxHost({ layers: ['/usr/lib'], folders: ['/sys/module'] });
+  await shell(sh`mkdir -p /lib/modules/$(uname -r) /sys/module/a`);
+  // A stub for `modprobe -c`.
+  await box.stub('modprobe', 'cat /etc/modprobe.d/*.conf');
+  const [module, rule] = [kernelModule('a', { persist: 'a' }), '/etc/modprobe.d/cis.conf'];
+  await run(({ ensure }) => ensure(module));
+
+  await box.put(rule, 'install a exit 1\n');
+  await expect(run(({ ensure }) => ensure(module))).rejects.toMatchObject({
+    details: { id: 'module-not-loaded-at-boot' },
+  });
+  expect(await run(({ ensure }) => ensure(module, absent(rule)))).toEqual([`absent ${rule}`]);
 });
 
 it('timezone fails for a zone whose file has been removed, unless a later step installs it', async () => {
@@ -112,4 +131,29 @@ it('mount fails for a file system that is read-only, has other options or is hid
   await host.ensure(tmpfs('/srv/a b', 'size=50%'));
   expect(await host.finalFaults(data)).toEqual(containing('hidden by the later mount at /srv/a b'));
   expect(await host.finalFaults(tmpfs('/srv/a b/other', 'ro'))).toEqual([]);
+});
+
+it('a hidden mount passes if a later step corrects the order', async () => {
+  const { run, shell } = await sandboxHost({ folders: ['/srv', '/run'] });
+  const data = mount('/srv/a/b', { source: 'tmpfs', type: 'tmpfs' });
+  await run(({ ensure }) => ensure(data));
+  await shell(sh`mount -t tmpfs cover /srv/a`);
+  await expect(run(({ ensure }) => ensure(data))).rejects.toMatchObject({ details: { id: 'mount-hidden' } });
+
+  const reorder = command('reorder', {
+    unless: sh`test -d /srv/a/b`,
+    run: sh`umount /srv/a /srv/a/b; mount -t tmpfs cover /srv/a; mkdir /srv/a/b; mount /srv/a/b`,
+  });
+  expect(await run(({ ensure }) => ensure(data, reorder))).toEqual(['command reorder']);
+});
+
+it.each([
+  ['ext4', 'defaults', 'ro', ['mount-read-only']],
+  ['squashfs', 'loop', 'ro', []],
+  ['iso9660', 'defaults', 'ro', []],
+  ['nfs4', 'vers=4,rsize=1048576', 'rw,vers=4.2,rsize=262144', []],
+])('a mount of %s with %s, for which the kernel shows %s, has the faults %j', (type, options, live, ids) => {
+  const entry = { source: 'a', path: '/srv/m', type, options, dump: 0, pass: 0 };
+  const row = `2 1 0:1 / /srv/m ${live.slice(0, 2)} - ${type} a ${live}`;
+  expect(describeMount(entry, [row]).map(({ id }) => id)).toEqual(ids);
 });

@@ -96,7 +96,7 @@ it('mounts the new source of a FUSE file system, and names one that fstab alread
   expect(await host.ensure(mount('/srv/m', sshfs('/srv/b/')))).toEqual(['update /etc/fstab']);
   expect(await host.notes(mount('/srv/m', sshfs('/srv/b/')))).toEqual([]);
 
-  await host.ensure(mount('/srv/m', { ...sshfs('/srv/a'), mounted: 'any' }));
+  expect(await host.finalFaults(mount('/srv/m', { ...sshfs('/srv/a'), mounted: 'any' }))).toEqual([]);
   expect(await host.finalFaults(mount('/srv/m', sshfs('/srv/a')))).toEqual([
     expect.stringContaining('is mounted from files:/srv/b, unlike /etc/fstab'),
   ]);

@@ -27,3 +27,14 @@ test.each(shells)(
     expect(await examine()).toEqual({ changes: [], faults: [] });
   },
 );
+
+test('a host that has booted another kernel than the new one does not reboot again', async () => {
+  const host = await machine('dash', await sandbox({ folders: ['/boot', '/run'] }));
+  await host.sh(sh`touch /boot/vmlinuz-8; ${recordTransaction}; sleep 0.05; touch /boot/vmlinuz-9`);
+  const resource = reboot();
+  expect(await host.check(resource)).toEqual(['reboot for updated packages']);
+
+  // A stub for the time of the next boot. The running kernel stays the same.
+  await host.sh(sh`rm -r /run/konverge; echo "btime $(date +%s)" >/run/stat; mount --bind /run/stat /proc/stat`);
+  expect([await host.check(resource), await host.finalFaults(resource)]).toEqual([[], []]);
+});

@@ -36,3 +36,16 @@ export const showingSetting = <State, Out>(
     ];
   },
 });
+
+/**
+ * Writes `current`, but leaves a file that equals `earlier` as it is. A new line of konverge then arrives with the next
+ * other change of the file, and reloads no service by itself.
+ */
+export const keepingEarlier = <State, Out>(
+  earlier: Resource<State, Out>,
+  current: Resource<State, Out>,
+): Resource<State, Out> => ({
+  ...current,
+  ...(earlier.evidence && { evidence: earlier.evidence }),
+  diff: (state, prior) => (earlier.diff(state, prior).length === 0 ? [] : current.diff(state, prior)),
+});

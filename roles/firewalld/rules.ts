@@ -1,4 +1,4 @@
-import { showingSetting } from '../../kube/host/replacement.ts';
+import { keepingEarlier, showingSetting } from '../../kube/host/replacement.ts';
 import type { Port } from '../../kube/ports.ts';
 import { type AnyResource, command, type Facts, file, type HostView, lines, type Probe, sh } from '../../lib/index.ts';
 import {
@@ -124,13 +124,7 @@ export function serviceFile(name: string, ports: readonly Port[], family: Facts[
   );
   if (family === 'rhel' && ports.some(({ what }) => what === 'ipencap')) return current;
   // Earlier releases wrote the names. Where they work, that file stays and firewalld is not reloaded.
-  const earlier = file(servicePath(name), { ...rootFile, content: serviceXml(name, ports) });
-  const resource: typeof current = {
-    ...current,
-    ...(earlier.evidence && { evidence: earlier.evidence }),
-    diff: (state, prior) => (earlier.diff(state, prior).length === 0 ? [] : current.diff(state, prior)),
-  };
-  return resource;
+  return keepingEarlier(file(servicePath(name), { ...rootFile, content: serviceXml(name, ports) }), current);
 }
 
 function serviceXml(name: string, ports: readonly Port[]): string {

@@ -52,6 +52,23 @@ describe('the plan', () => {
     await expect(planRole(keepalived({ ...vars, ...overrides }), { hosts: inventory })).rejects.toThrow(message);
   });
 
+  test('accepts VRRP only from the peers, but does not rewrite a file for that alone', async () => {
+    const box = await sandbox();
+    const write = async (more: object = {}) => {
+      await writeFiles(await planRole(keepalived({ ...vars, ...more }), { hosts: inventory }), box);
+      return (await box.get(path)) ?? '';
+    };
+    await box.stub('keepalived', ':');
+    const current = await write();
+    const earlier = current.replace('    check_unicast_src\n', '');
+    expect(earlier).not.toBe(current);
+    await runOn('dash', sh`sed -i /check_unicast_src/d ${path}`, box.environment);
+    expect(await write()).toBe(earlier);
+    expect(await write({ rise: 7 })).toContain('check_unicast_src');
+    const elsewhere = members.map((member, i) => ({ ...member, address: `10.9.0.${i + 1}` }));
+    expect(await write({ members: elsewhere })).not.toContain('check_unicast_src');
+  });
+
   test('accepts any weight for a single member', async () => {
     const singleMember = { ...vars, members: members.slice(0, 1), weight: -1 };
     expect((await planRole(keepalived(singleMember), { hosts: inventory })).resources).not.toEqual([]);

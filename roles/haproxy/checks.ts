@@ -1,5 +1,5 @@
 import { haproxyConfig } from '../../kube/endpoint/haproxy.ts';
-import { type AnyResource, type Context, lines, type Probe, precondition, refused, sh } from '../../lib/index.ts';
+import { type AnyResource, lines, precondition, refused, sh, waitFor } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
 
 /** Refuses to add a listener, given as `*:PORT` or `ADDRESS:PORT`, that another program has. */
@@ -26,25 +26,16 @@ export function listenersAreFree(listeners: readonly string[]): AnyResource {
   });
 }
 
-/** Reads whether a backend has answered the health check without TLS or with 404, and none has passed it. */
-const wrongBackendsProbe = (livenessPort: number): Probe<boolean> =>
-  withQuery(
-    { kind: 'fixed', output: '' },
-    {
-      script: named(
-        'haproxy-checks',
-        sh`curl -s --noproxy '*' --max-time 2 ${`http://127.0.0.1:${livenessPort}/stats;csv`} 2>/dev/null; exit 0`,
-      ),
-      parse: (out: Buffer) => /L6RSP,|L7STS,404,/.test(out.toString()) && !out.includes('L7OK,'),
-      assumed: false,
-    },
-  );
-
-export async function noteWrongBackends({ note, read }: Context, livenessPort: number): Promise<void> {
-  if (!(await read(wrongBackendsProbe(livenessPort)))) return;
-
-  note(
-    'the backends accept connections, but none serves /readyz over TLS; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
-    { id: 'haproxy-backends' },
-  );
-}
+/**
+ * Fails if every backend that haproxy has checked answers without TLS or with 404. An API server that is down or not
+ * ready gives another result, so this never stops the installation or the repair of a cluster.
+ */
+export const backendsAreApiServers = (livenessPort: number, interval: number): AnyResource =>
+  waitFor('the backends of haproxy are API servers', {
+    until: sh`results=$(curl -s --noproxy '*' --max-time 2 ${`http://127.0.0.1:${livenessPort}/stats;csv`} 2>/dev/null |
+  grep -Eo 'L[467][A-Z]+,[0-9]*,') || exit 0
+echo "$results" | grep -qvE '^(L6RSP,|L7STS,404,)' || { echo 'the backends accept connections, but none serves /readyz over TLS'; exit 1; }`,
+    // haproxy checks each backend once in an interval.
+    seconds: interval + 3,
+    fix: 'correct the backends; this role balances only Kubernetes API servers (see node_modules/konverge/docs/extending/built-in-roles.md)',
+  });

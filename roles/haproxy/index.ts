@@ -4,7 +4,7 @@ import { oldWorkersWatched } from '../../kube/endpoint/old-workers.ts';
 import { showingSetting } from '../../kube/host/replacement.ts';
 import { defineRole, file, pkg, service, sh, takeover, withRollback } from '../../lib/index.ts';
 import { rootFile } from '../../lib/internal.ts';
-import { listenersAreFree, noteWrongBackends } from './checks.ts';
+import { backendsAreApiServers, listenersAreFree } from './checks.ts';
 import { checkVars, defaultBackends, haproxyVars } from './vars.ts';
 
 const unitName = 'haproxy.service';
@@ -36,16 +36,14 @@ export const haproxy = defineRole({
     // `stayUpSeconds` also repeats a reload that an earlier release has left unverified.
     const running = service(unitName, { enabled: true, running: true, reloadOn: [config], stayUpSeconds: 1 });
 
-    const resources = [
+    await ensure(
       takeover('haproxy', { of: [config], allow: vars.takeOver }),
       // On a virtual IP, haproxy shares its port with the API server.
       listenersAreFree(vars.address === undefined ? [listener, liveness] : [liveness]),
       pkg('haproxy'),
       ...selinuxRules(facts),
-      ...withRollback(config, running),
-    ];
-    const outcomes = await ensure(...resources);
-    if (outcomes[resources.indexOf(running)]?.status === 'changed') await noteWrongBackends(context, vars.livenessPort);
+      withRollback(config, running, backendsAreApiServers(vars.livenessPort, vars.interval)),
+    );
 
     // A reload leaves old workers with open connections, and an interrupted run may have left a backend drained.
     await ensure(oldWorkersWatched(unitName, adminPaths.socket));

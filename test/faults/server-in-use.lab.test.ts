@@ -62,7 +62,7 @@ const snapshot = (): string =>
 
 const release = (name: string) => ({ mirror, checksums, version: versions[name] });
 const vars = {
-  haproxy: { port: 8080, maxConnections: 500, backends: [{ name: 'web', address, port: 80 }] },
+  haproxy: { port: 8080, maxConnections: 500, backends: [{ name: 'api', address }] },
   keepalived: {
     vip: apiVip,
     interface: 'eth1',
@@ -177,15 +177,13 @@ test('with takeOver, the output names a copy of every replaced file', async () =
   expect(checksumsOf(paths.map((path) => new RegExp(`${path} is kept as ([^"]+)`).exec(result.stdout)?.[1]))).toBe(
     before,
   );
-  expect(result.stdout).toContain('none serves /readyz over TLS');
   expect(ssh(host, 'ctr containers ls -q')).toBe('report');
   await expect.poll(() => ssh(host, 'ip -o addr show eth1'), { timeout: 30_000 }).toContain(`${apiVip}/24`);
   expect(changed(expectSuccess('server', run(vars)))).toEqual([]);
 });
 
 test('haproxy refuses a port that another program has', () => {
-  const backends = [{ name: 'api', address }];
-  expectRefusal({ haproxy: { ...vars.haproxy, backends, port: 80 } }, 'cannot listen on port 80: socat uses it');
+  expectRefusal({ haproxy: { ...vars.haproxy, port: 80 } }, 'cannot listen on port 80: socat uses it');
 });
 
 test('a reload that haproxy rejects fails, and is rolled back', () => {

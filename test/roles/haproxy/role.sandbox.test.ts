@@ -1,7 +1,7 @@
-import { get } from 'node:http';
+import { createServer, get } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test } from 'vitest';
 import { findResource, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
 import {
   adminPaths,
@@ -10,6 +10,7 @@ import {
   downBackendsProbe,
 } from '../../../kube/endpoint/backend-state.ts';
 import { sh } from '../../../lib/script/sh.ts';
+import { backendsAreApiServers } from '../../../roles/haproxy/checks.ts';
 import { haproxy } from '../../../roles/haproxy/index.ts';
 import { apiServer, dial, freePort, runHaproxy, selfSigned, servedBy, until } from '../../support/haproxy.ts';
 import { inventory } from '../../support/kubernetes-hosts.ts';
@@ -28,6 +29,7 @@ describe('the plan', () => {
       'pkg haproxy',
       `file ${path}`,
       'service haproxy.service',
+      'gate the backends of haproxy are API servers',
       'command watch the old workers of haproxy.service',
       ...backends.map(({ name }) => `command enable haproxy backend ${name}`),
     ]);
@@ -101,6 +103,22 @@ describe('the real haproxy', () => {
     two.ready = false;
     await until(async () => (await servedBy(port, 1))[0] === 'none');
     expect(await status(livenessPort)).toBe(200);
+  });
+
+  test('fails in front of a web server, but not of API servers that are down', { timeout: 30_000 }, async () => {
+    const web = { name: 'web', address: '127.0.0.1', port: await freePort() };
+    const [port, livenessPort] = [await freePort(), await freePort()];
+    const check = backendsAreApiServers(livenessPort, 1);
+    const stats = async () => (await fetch(`http://127.0.0.1:${livenessPort}/stats;csv`)).text();
+    expect(await converge('dash', check)).toEqual([]);
+    await startHaproxy(await tempDir(), { port, livenessPort, interval: 1, backends: [web] });
+    await expect.poll(stats, { timeout: 10_000 }).toContain('L4CON');
+    expect(await converge('dash', check)).toEqual([]);
+
+    const server = createServer().listen(web.port, web.address);
+    onTestFinished(() => void server.close());
+    await expect.poll(stats, { timeout: 10_000 }).toContain('L6RSP');
+    await expect(converge('dash', check)).rejects.toMatchObject({ code: 'TimedOut' });
   });
 
   test('drains and re-enables a backend', { timeout: 60_000 }, async () => {

@@ -39,7 +39,7 @@ const useContainerdSettings = z
   .boolean()
   .optional()
   .describe(
-    'pull base images with proxy and containerd.registries; default: true, unless BuildKit is installed without them',
+    'pull base images with proxy and containerd.registries; default: true, but a BuildKit without them gets them only with its next update',
   );
 
 /**

@@ -4,7 +4,7 @@ import { absent, defineRole, file, service, sh, unit, waitFor, withRollback } fr
 import { rootFile } from '../../lib/internal.ts';
 import { proxyRecordUpdates, removeLeftoversIfAsked } from './leftovers.ts';
 import { address, configPath, proxyFile, unitName } from './paths.ts';
-import { choosePullSettings } from './pulls.ts';
+import { choosePullSettings, type PullSettings } from './pulls.ts';
 import { translateRegistries } from './registries.ts';
 import { buildkitVars, findProblems } from './vars.ts';
 
@@ -18,22 +18,25 @@ export const buildkit = defineRole({
     const { ensure, note, template } = context;
     if (!vars.enabled) return removeLeftoversIfAsked(context, vars);
 
-    const pulls = await choosePullSettings(context, vars);
-    const proxy = proxyEnvironment(pulls.proxy, proxyFile);
-    const { tables, unusable } = translateRegistries(pulls.registries);
-    for (const url of unusable)
-      note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
-
     const release = await prepareRelease(context, vars, {
       name: 'buildkit',
       members: ['bin/buildkitd', 'bin/buildctl'],
     });
-    const files = [
-      file(configPath, { ...rootFile, content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
-      ...proxy.files,
-      unit(unitName, { content: template('buildkit.service.ejs', { address, config: configPath, ...proxy }) }),
-    ];
-    const usesProxyFile = proxy.files.length > 0;
+    const configure = (pulls: PullSettings) => {
+      const proxy = proxyEnvironment(pulls.proxy, proxyFile);
+      const { tables, unusable } = translateRegistries(pulls.registries);
+      const files = [
+        file(configPath, { ...rootFile, content: template('buildkitd.toml.ejs', { ...vars, tables }) }),
+        ...proxy.files,
+        unit(unitName, { content: template('buildkit.service.ejs', { address, config: configPath, ...proxy }) }),
+      ];
+      return { files, unusable, usesProxyFile: proxy.files.length > 0 };
+    };
+    const pulls = await choosePullSettings(context, vars, () => [release.programs, ...configure({}).files]);
+    const { files, unusable, usesProxyFile } = configure(pulls);
+    for (const url of unusable)
+      note(`BuildKit does not use ${url}, because its API path does not start with /v2`, { id: 'buildkit-mirror' });
+
     // The host's record says whether the proxy's file is konverge's, so that a later run may remove it.
     const record = proxyRecordUpdates(vars, usesProxyFile);
 

@@ -1,16 +1,26 @@
-import { type Context, type Probe, sh } from '../../lib/index.ts';
+import { type AnyResource, type Context, type Probe, sh } from '../../lib/index.ts';
 import { named, withQuery } from '../../lib/internal.ts';
 import { configPath, unitPath } from './paths.ts';
 import { translateRegistries } from './registries.ts';
 import type { BuildkitVars } from './vars.ts';
 
-type PullSettings = Pick<BuildkitVars, 'proxy' | 'registries'>;
+export type PullSettings = Pick<BuildkitVars, 'proxy' | 'registries'>;
 
-/** Returns the proxy and the registries to configure. With `keepDirectPulls`, a BuildKit that has neither gets none. */
-export async function choosePullSettings({ read, note }: Context, vars: BuildkitVars): Promise<PullSettings> {
+/**
+ * Returns the proxy and the registries to configure. With `keepDirectPulls`, a BuildKit that has neither gets them only
+ * if it restarts anyway, because one of the resources of `listDirectParts` changes.
+ */
+export async function choosePullSettings(
+  { read, note }: Context,
+  vars: BuildkitVars,
+  listDirectParts: () => readonly AnyResource[],
+): Promise<PullSettings> {
   const { proxy, registries, keepDirectPulls } = vars;
   const hasPullSettings = proxy !== undefined || translateRegistries(registries).tables.size > 0;
-  const staysDirect = hasPullSettings && keepDirectPulls === true && (await read(pullsDirectlyProbe));
+  const isDirect = hasPullSettings && keepDirectPulls === true && (await read(pullsDirectlyProbe));
+  const isUnchanged = async (part: AnyResource): Promise<boolean> =>
+    part.diff(await read(part.probe), { changed: () => false }).length === 0;
+  const staysDirect = isDirect && (await Promise.all(listDirectParts().map(isUnchanged))).every(Boolean);
   if (!staysDirect) return { proxy, registries };
 
   note(directPullsNote, { id: 'buildkit-direct-pulls' });
@@ -31,4 +41,4 @@ const pullsDirectlyProbe: Probe<boolean> = withQuery(
 );
 
 const directPullsNote =
-  "BuildKit pulls base images without containerd's proxy and registries; set buildkit.useContainerdSettings to true, which restarts BuildKit, or to false";
+  "BuildKit pulls base images without containerd's proxy and registries until its next update; set buildkit.useContainerdSettings to true, which restarts BuildKit, or to false";

@@ -27,11 +27,11 @@ export const buildkitVars = buildkitSettings
     proxy: proxySchema.optional().describe('HTTP proxy for base images, and the hosts that bypass it'),
     /** The same value as for the role containerd. Logins come from the client, as with `nerdctl login`. */
     registries: registriesSchema.optional().describe("containerd's mirrors by registry name; logins are not used"),
-    /** Does not add `proxy` and `registries` to a BuildKit that is installed without them. */
+    /** A BuildKit that is installed without `proxy` and `registries` gets them only when it restarts for another change. */
     keepDirectPulls: z
       .boolean()
       .optional()
-      .describe('do not add proxy and registries to a BuildKit that is installed without them'),
+      .describe('add proxy and registries to a BuildKit that is installed without them only with another change'),
     ...releaseShape('0.12.5', artifact),
     ...takeOverShape,
     ...undoDroppedShape,

@@ -1,6 +1,7 @@
 // The proxy and its exceptions, as each program gets them.
 
 import { listDirectHosts } from '../../kube/host/proxy.ts';
+import { trustingMirror } from '../../kube/kubeadm/repository.ts';
 import { splitNetworks } from '../../lib/internal.ts';
 import { getBundleUrl, resolveMirror } from '../core/mirrors.ts';
 import { packageRepositories } from '../core/sources.ts';
@@ -45,6 +46,6 @@ export const directOption = (vars: ClusterVars, url = ''): { direct?: boolean } 
 
 /** Returns the repositories of the Kubernetes packages as a host configures them. */
 export function buildRepositoryVars(vars: ClusterVars) {
-  const { deb, rpm } = packageRepositories(vars);
+  const { deb, rpm } = trustingMirror(packageRepositories(vars));
   return { deb, rpm: { ...rpm, ...directOption(vars, rpm.baseurl) } };
 }

@@ -26,18 +26,34 @@ const key = z.strictObject({
   extraFallbackUrls: z.array(z.string()).optional().describe('more such URLs, which need not exist yet'),
 });
 
+const trustsMirror = z
+  .boolean()
+  .optional()
+  .describe('accept a key over HTTP without sha256; set for `mirror` and bundles');
+
 export const kubePackagesVars = z.strictObject({
   version: fields.version('1.29.6').describe('version of kubeadm, kubelet and kubectl'),
   deb: z
-    .strictObject({ uri: z.string(), suite: z.string(), components: z.array(z.string()).default([]), key })
+    .strictObject({
+      uri: z.string(),
+      suite: z.string(),
+      components: z.array(z.string()).default([]),
+      key,
+      trustsMirror,
+    })
     .describe('signed apt repository'),
   rpm: z
-    .strictObject({ baseurl: z.string(), key, direct: z.boolean().optional().describe('bypass the proxy of dnf.conf') })
+    .strictObject({
+      baseurl: z.string(),
+      key,
+      trustsMirror,
+      direct: z.boolean().optional().describe('bypass the proxy of dnf.conf'),
+    })
     .describe('signed dnf repository'),
   upgrade: z.boolean().default(false).describe('allow changing the version on a node that has already joined'),
 });
 
-type KubePackagesVars = z.output<typeof kubePackagesVars>;
+export type KubePackagesVars = z.output<typeof kubePackagesVars>;
 
 /** The packages, with the arguments that make the program of each print its version. */
 const programs = { kubeadm: ['version'], kubelet: ['--version'], kubectl: ['version', '--client'] };

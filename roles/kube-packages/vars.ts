@@ -2,6 +2,7 @@ import { catalogueShape, fromCatalogue, withVersion } from '../../kube/downloads
 import { packageRepositories } from '../../kube/downloads/sources.ts';
 import { toolsUnless } from '../../kube/downloads/tools.ts';
 import { kubePackagesVars } from '../../kube/kubeadm/packages.ts';
+import { trustingMirror } from '../../kube/kubeadm/repository.ts';
 
 const { shape } = kubePackagesVars;
 
@@ -19,7 +20,7 @@ export const kubePackagesInput = kubePackagesVars
   .transform(
     fromCatalogue((vars, catalogue) => {
       const version = vars.version ?? catalogue.versions.kubernetes;
-      const { deb, rpm } = packageRepositories(withVersion(catalogue, 'kubernetes', version));
+      const { deb, rpm } = trustingMirror(packageRepositories(withVersion(catalogue, 'kubernetes', version)));
       return { ...vars, ...toolsUnless(vars.deb ?? vars.rpm), version, deb: vars.deb ?? deb, rpm: vars.rpm ?? rpm };
     }),
   );

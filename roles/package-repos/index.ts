@@ -8,6 +8,7 @@ import {
   type Resource,
   type Script,
   sh,
+  takeover,
 } from '../../lib/index.ts';
 import {
   aptConflictsScript,
@@ -37,7 +38,7 @@ export const packageRepos = defineRole({
 
 async function rockyMirror(
   context: Context,
-  { rocky, frozen, direct = false }: PackageReposVars,
+  { rocky, frozen, direct = false, takeOver }: PackageReposVars,
 ): Promise<readonly AnyResource[]> {
   const { facts, note, template } = context;
   if (rocky === undefined) return [];
@@ -54,18 +55,28 @@ async function rockyMirror(
     frozen,
   );
 
+  const extrasFile = file(extras, {
+    ...rootFile,
+    ...withKept(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }), keptInExtras),
+  });
+  const baseContent = (before: string): string =>
+    template('rocky.repo.ejs', { rocky, direct, crb: isEnabled(before, 'crb'), ...facts.os });
+  // Other URLs are no reason to refuse, because the mirror is meant to replace them.
+  const edited = [
+    ...(keptInBase.losesSettings === true ? [file(base, withKept(baseContent(''), keptInBase))] : []),
+    ...(keptInExtras.losesSettings === true ? [extrasFile] : []),
+  ];
+
   return [
+    ...(edited.length > 0 ? [takeover('package-repos', { of: edited, allow: takeOver })] : []),
     // EPEL requires CRB, so keep it enabled if it was.
     managedRepoFile(base, {
       sources: [base],
-      contentFor: (before) => template('rocky.repo.ejs', { rocky, direct, crb: isEnabled(before, 'crb'), ...facts.os }),
+      contentFor: baseContent,
       kept: keptInBase,
       findConflicts: () => dnfConflictsScript(base, ['baseos', 'appstream', 'crb']),
     }),
-    file(extras, {
-      ...rootFile,
-      ...withKept(template('rocky-extras.repo.ejs', { rocky, direct, ...facts.os }), keptInExtras),
-    }),
+    extrasFile,
   ];
 }
 

@@ -9,6 +9,7 @@ import {
   listOtherSections,
   parseSourceLines,
   parseSourceStanzas,
+  selectsPackages,
 } from './other-repos.ts';
 import { type RepoEntry, type RepoFile, unreadableProbe } from './unreadable-repos.ts';
 
@@ -18,6 +19,8 @@ export interface Kept {
   readonly text: string;
   /** The file's mode, if that text is private. A URL may have a token in its path. */
   readonly privateMode: number | undefined;
+  /** Set if the file has settings of the operator that cannot be kept. */
+  readonly losesSettings?: boolean;
 }
 
 export const nothingKept: Kept = { text: '', privateMode: undefined };
@@ -97,7 +100,7 @@ export async function readKeptDnfRepos(
       name: text.slice(0, text.indexOf(']') + 1),
       isEnabled: isEnabledSection(text),
     }));
-    kept.push(await keep(context, file, entries, frozen));
+    kept.push({ ...(await keep(context, file, entries, frozen)), losesSettings: selectsPackages(file.content) });
   }
   return kept;
 }

@@ -64,9 +64,18 @@ const isDebian = ({ text, uris, suites }: AptSource): boolean =>
 /** Whether a dnf.conf(5) section is enabled, which is the default. */
 export const isEnabledSection = (section: string): boolean => !/^enabled\s*=\s*(?:0|false|no|off)\s*$/im.test(section);
 
+const ownSection = /^\[(?:baseos|appstream|crb|extras|plus)(?:-debug|-debuginfo|-source)?\]/i;
+
 /** Returns the sections of a dnf.conf(5) file that the package rocky-repos does not define. */
 export const listOtherSections = (content: string): readonly string[] =>
   content
     .split(/^(?=\[)/m)
-    .filter((section) => /^\[(?!(?:baseos|appstream|crb|extras|plus)(?:-debug|-debuginfo|-source)?\])/i.test(section))
+    .filter((section) => section.startsWith('[') && !ownSection.test(section))
     .map((section) => section.trim());
+
+/** Whether the distribution's repositories have a setting that decides which packages dnf installs, and that a mirror's files lack. */
+export const selectsPackages = (content: string): boolean =>
+  content
+    .split(/^(?=\[)/m)
+    .filter((section) => ownSection.test(section) && isEnabledSection(section))
+    .some((section) => /^(?:\[plus\]|(?:exclude|excludepkgs|includepkgs|priority)\s*=)/m.test(section));

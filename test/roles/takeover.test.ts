@@ -25,7 +25,6 @@ const exempt = {
     'sysctl',
   ],
   'it changes only a member that konverge installed': ['restore-member'],
-  'it keeps the third-party entries and a backup': ['package-repos'],
 };
 
 function readSource(role: string): string {

@@ -30,6 +30,7 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
     ...resolveMirror(host.vars).packageMirror,
     ...(servesBundle(host) ? bundledArchives : directOption(host.vars, resolveMirror(host.vars).packageMirror.rocky)),
     ...host.vars.packages,
+    ...takeOverVars(host.vars),
     extra: [...getRequirements(host, first).packages, ...host.vars.packages.extra],
   }),
   selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux }),

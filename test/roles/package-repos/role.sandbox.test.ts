@@ -109,7 +109,8 @@ const onlyFiles = (role: Step): Step => ({
   prepare(...args) {
     const prepared = role.prepare(...args);
     const run: typeof prepared.run = (context) => {
-      const ensure = (...all: AnyResource[]) => context.ensure(...all.filter(({ kind }) => kind === 'file'));
+      const ensure = (...all: AnyResource[]) =>
+        context.ensure(...all.filter(({ kind }) => ['file', 'takeover'].includes(kind)));
       return prepared.run(Object.assign({ ...context }, { ensure }));
     };
     return { ...prepared, run };
@@ -205,4 +206,17 @@ test("apt still reads a vendor's repository from sources.list, and a second run 
   expect(output).toContain("'http://vendor.example/debian/dists/bookworm/InRelease'");
   expect(output).not.toContain('old.example');
   expect(await applyRole(box, withoutPackages)).toEqual([]);
+});
+
+test('a Rocky file that selects packages needs takeOver, but one with other URLs does not', async () => {
+  const path = '/etc/yum.repos.d/rocky-extras.repo';
+  const box = await sandbox({ folders: ['/etc/yum.repos.d'] });
+  const run = async (content: string, takeOver = false) => {
+    await box.put(path, `[extras]\nbaseurl=https://old.example.org/\n${content}`);
+    return (await runRole(box, onlyFiles(packageRepos({ rocky, takeOver })), false, undefined, 'rhel')).changed;
+  };
+  await expect(run('exclude=kernel*\n')).rejects.toThrow(`did not write: ${path}`);
+  await expect(run('[plus]\nenabled=1\n')).rejects.toThrow(`did not write: ${path}`);
+  expect(await run('exclude=kernel*\n', true)).toContain(`file ${path}`);
+  expect(await run('enabled=0\n[plus]\nenabled=0\n')).toContain(`file ${path}`);
 });

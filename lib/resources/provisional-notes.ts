@@ -4,7 +4,7 @@ import type { AnyResource, Probe } from './contract.ts';
 import { downloadOf } from './downloads.ts';
 import { firewallProbe } from './firewall/state.ts';
 import { nonEmptyLines } from './parse.ts';
-import { hostnameRemedies, printHostnameFindings } from './system/hostname-findings.ts';
+import { hostnameRemedies } from './system/hostname-findings.ts';
 
 export interface ProvisionalNote {
   /** Whether the note is untrue once this resource has changed the host, or would have. */
@@ -27,8 +27,8 @@ function hostnameNote(id: string, check: boolean): ProvisionalNote | undefined {
   if (remedy === undefined) return undefined;
 
   return {
-    isResolvedBy: ({ evidence }) => check && evidence?.paths.some((path) => path.startsWith(remedy)) === true,
-    isUntrue: { script: printHostnameFindings(), parse: (output) => !nonEmptyLines(output.toString()).includes(id) },
+    isResolvedBy: ({ evidence }) => check && evidence?.paths.some((path) => path.startsWith(remedy.path)) === true,
+    isUntrue: { script: remedy.print(), parse: (output) => !nonEmptyLines(output.toString()).includes(id) },
   };
 }
 

@@ -43,13 +43,16 @@ export const hostname = defineRole({
       // The following resources remove the causes of these notes.
       acceptNotes(hostnameResource(host.name), 'hostname-unresolved', 'hosts-file-rewritten'),
       nameNotOnLoopback(host.name),
-      block('/etc/hosts', {
-        name: 'cluster',
-        content,
-        create: true,
-        // The first match in hosts(5) wins.
-        above: conflictMatcher(entries, host.name),
-      }),
+      acceptNotes(
+        block('/etc/hosts', {
+          name: 'cluster',
+          content,
+          create: true,
+          // The first match in hosts(5) wins.
+          above: conflictMatcher(entries, host.name),
+        }),
+        'hosts-block-rewritten',
+      ),
       cloudInitOverride,
       cloudInitModuleOff,
     );

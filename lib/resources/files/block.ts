@@ -6,6 +6,7 @@ import { extendBatchable } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { blockSubject } from '../subjects/subject.ts';
 import { takeoverChange } from '../subjects/takeovers.ts';
+import { withHostsBlockNote } from '../system/hostname-findings.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { trim } from './ini-lines.ts';
 import { findJoinedLine } from './line-context.ts';
@@ -93,7 +94,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
   });
 
   return extendBatchable(resource, {
-    probe: withSshdFaults(resource.probe, target, (state) => findPart(state, name, custom)),
+    probe: withSshdFaults(withHostsBlockNote(resource.probe, target), target, (state) => findPart(state, name, custom)),
     diff(state, prior) {
       const changes = resource.diff(state, prior);
       return changes.length > 0 && replacesAnsibleCopy(state, name, content, custom)

@@ -25,6 +25,14 @@ print_hostname_findings() {
   fi
 }
 
+# print_hosts_block_findings
+# It prints hosts-block-rewritten if cloud-init replaces /etc/hosts at boot, and no template has a block.
+print_hosts_block_findings() {
+  if rewrites_hosts_file && ! grep -qs '^#[^#]*BEGIN' /etc/cloud/templates/hosts.*; then
+    echo hosts-block-rewritten
+  fi
+}
+
 # has_name NAME FILE...
 has_name() {
   local name="$1"

@@ -14,19 +14,17 @@ const leftoversVars = z.strictObject({
   wanted: entries.describe('what the vars ask for, and only a record can show later'),
   needed: entries.describe('what is in use for another reason'),
   unwanted: entries.describe("what the vars do not ask for, and is provably konverge's if it exists"),
-  replacedTypes: z.array(z.string()).describe('the types whose earlier entries this run overwrites'),
 });
 
 const leftovers = defineRole({
   name: 'leftovers',
   vars: leftoversVars,
-  async run(context, { wanted, needed, unwanted, replacedTypes }) {
+  async run(context, { wanted, needed, unwanted }) {
     await context.ensure(record.add(wanted));
     const [recorded, derived] = await Promise.all([record.read(context), findExisting(context, unwanted)]);
-    // An unknown type comes from a later release.
+    // An unknown type comes from another release.
     const removed = withoutEntries(recorded, [...wanted, ...needed]).filter(({ type }) => getOwn(leftoverKinds, type));
-    const candidates = removed.filter(({ type }) => !replacedTypes.includes(type));
-    const remaining = await findExisting(context, candidates);
+    const remaining = await findExisting(context, removed);
     for (const { type, name } of [...derived, ...remaining])
       context.note(leftoverKinds[type]?.describe(name) ?? name, { id: `${type}-kept` });
     if (remaining.length < removed.length) await context.ensure(record.drop(withoutEntries(removed, remaining)));
@@ -54,31 +52,20 @@ function buildVars(host: ClusterHost, controlPlane: ClusterHost | undefined): z.
       wanted: kind.known === undefined ? wanted : [],
       needed: toEntries(kind.needed?.(host, controlPlane)),
       unwanted: withoutEntries(toEntries(kind.known), wanted),
-      replacedTypes: kind.isReplaced?.(host) === true ? [type] : [],
     };
   });
   return {
     wanted: kinds.flatMap(({ wanted }) => wanted),
     needed: kinds.flatMap(({ needed }) => needed),
     unwanted: kinds.flatMap(({ unwanted }) => unwanted),
-    replacedTypes: kinds.flatMap(({ replacedTypes }) => replacedTypes),
   };
 }
 
 /** The roles that install what the step records. `--tags` must not run them without it. */
-const installingRoles = [
-  'package-repos',
-  'sysctl',
-  'chrony',
-  'nerdctl',
-  'cni-plugins',
-  'kube-images',
-  'control-plane-config',
-  'helm',
-];
+const installingRoles = ['package-repos', 'nerdctl', 'cni-plugins', 'control-plane-config', 'helm'];
 
 /**
- * Returns the step that records the packages, images and programs of the vars, and gives a note for each one that has
+ * Returns the step that records the packages and programs of the vars, and gives a note for each one that has
  * stayed after it was removed from the vars. Run it on all hosts, before the roles that install them.
  */
 export const leftoversStep = ({ hosts: [first] }: HostSet<ClusterVars>): Step<ClusterVars> =>

@@ -4,7 +4,6 @@ import { scheduledBackupDir } from '../../../kube/backup/timer.ts';
 import { hasReceipt } from '../../../kube/downloads/release.ts';
 import { listReleasePlugins } from '../../../kube/network/cni-plugins.ts';
 import { type Script, sh } from '../../../lib/index.ts';
-import { imageName, listingTimeout } from '../../../lib/internal.ts';
 import { chronyFiles, hasSources } from '../../../roles/chrony/internal.ts';
 import { publicService, servicePath } from '../../../roles/firewalld/internal.ts';
 import { packages } from '../../../roles/package-repos/internal.ts';
@@ -12,7 +11,7 @@ import { unmanagedDevicesFile } from '../../../roles/sysctl/internal.ts';
 import { resolveMirror } from '../../core/mirrors.ts';
 import { type ClusterHost, isControlPlane, isNode, servesBundle } from '../../core/topology.ts';
 import { usesAddons } from '../addons/status.ts';
-import { buildKernelConfig, getRequirements } from '../host/requirements.ts';
+import { getRequirements } from '../host/requirements.ts';
 import { usesHelm } from '../runtime.ts';
 import { getAuditLogSpace } from '../security/audit.ts';
 import { getSecuritySetting } from '../security/schema.ts';
@@ -24,8 +23,6 @@ export interface LeftoverKind {
   readonly wanted: ListNames;
   /** Further names that are in use, and so are no leftovers. */
   readonly needed?: ListNames;
-  /** Whether the run itself replaces what earlier vars have set. */
-  readonly isReplaced?: (host: ClusterHost) => boolean;
   /** All possible names, if `exists` proves that konverge put one there. Without it, the wanted names are recorded. */
   readonly known?: readonly string[];
   /** Exits 0 while it is on the host. */
@@ -53,20 +50,6 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     describe: (name) =>
       `${name} was removed from packages.extra, but is still installed; if nothing needs it, remove it with apt or dnf`,
   },
-  module: {
-    wanted: (host, first) => buildKernelConfig(host, first).modules.map((name) => name.replaceAll('-', '_')),
-    // A module that is built in has no such file, and one that is in use would also be loaded on demand.
-    exists: (name) => sh`read -r count <${`/sys/module/${name}/refcnt`} && [ "$count" = 0 ]`,
-    describe: (name) =>
-      `the vars no longer need the module ${name}, but it is still loaded; reboot the host, or run \`modprobe -r ${name}\``,
-  },
-  image: {
-    wanted: (host) => onlyIf(isNode(host), ...host.vars.images.extra.map(imageName)),
-    // Without an answer, the image stays in the record.
-    exists: (name) => sh`! found=$(${listingTimeout} ctr -n k8s.io images ls -q) || echo "$found" | grep -qxF ${name}`,
-    describe: (name) =>
-      `${name} was removed from images.extra, but is still on the host; to remove it, run \`crictl rmi ${name}\``,
-  },
   program: {
     wanted: (host) => [
       ...onlyIf(isNode(host) && host.vars.nerdctl.enabled, 'nerdctl'),
@@ -82,13 +65,6 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
     exists: (name) => sh`[ -e ${`/opt/cni/bin/${name}`} ]`,
     describe: (name) =>
       `${name} was removed from cniPlugins.plugins; if no network needs it, delete /opt/cni/bin/${name}`,
-  },
-  timezone: {
-    wanted: ({ vars }) => onlyIf(!['unchanged', 'UTC'].includes(vars.timezone), vars.timezone),
-    isReplaced: ({ vars }) => vars.timezone !== 'unchanged',
-    exists: (zone) => sh`case $(readlink /etc/localtime) in */zoneinfo/${zone}) ;; *) false ;; esac`,
-    describe: (zone) =>
-      `timezone is unchanged, so the host keeps ${zone} from earlier vars; set the zone that you want`,
   },
   'time-sources': {
     known: chronyFiles,

@@ -6,7 +6,7 @@ import { statelessVars } from './stateless-vars.ts';
 
 /**
  * What `site` does after each var of the cluster was set and then reverted to its default. The outcomes are model-labelled.
- * test/cluster/features/leftovers covers a revert to a value such as `timezone: unchanged`.
+ * test/cluster/features/leftovers covers a revert to a value such as `firewall: unmanaged`.
  */
 
 export const password = 'revert-sweep-password';
@@ -84,7 +84,8 @@ const hostBatch: Section = {
       fall: 30,
       rise: 2,
     }),
-    'images.extra': kept([busyboxImage], 'was removed from images.extra', { stays: /^image .*busybox/ }),
+    // The kubelet collects an unused image.
+    'images.extra': undone([busyboxImage], { inert: /^image .*busybox/ }),
     staticPods: undone({ 'one.yaml': pod('one'), 'two.yaml': pod('two') }, { edited: { 'renamed.yaml': pod('two') } }),
     'node.labels': undoneMap('a'),
     'node.annotations': undoneMap('a'),
@@ -216,7 +217,7 @@ const otherSections: readonly Section[] = [
       ...all('calico', undone, { typhaReplicas: 1, nftables: true }),
       nonClusterHosts: stateless('ignore'),
       ...all('chrony', undone, { nts: true, keepSources: true, servers: ['time.test'] }),
-      kernelModules: kept(['dummy'], 'but it is still loaded'),
+      kernelModules: undone(['dummy']),
       networkManager: undone('leave'),
       selinux: undone('enforcing'),
       'containerd.restrictOomScoreAdj': undone(true),

@@ -31,16 +31,6 @@ const cases: Record<string, Case> = {
     file: ['/etc/dpkg-query.out', 'Status: install ok installed\n'],
     note: 'htop was removed from',
   },
-  module: {
-    set: { kernelModules: ['dm-crypt'] },
-    file: ['/sys/module/dm_crypt/refcnt', '0\n'],
-    note: 'modprobe -r dm_crypt',
-  },
-  image: {
-    set: { images: { extra: ['busybox:1'] } },
-    file: ['/etc/ctr.out', 'docker.io/library/busybox:1\n'],
-    note: 'crictl rmi',
-  },
   program: {
     set: {},
     reverted: { nerdctl: { enabled: false } },
@@ -52,12 +42,6 @@ const cases: Record<string, Case> = {
     reverted: { cniPlugins: { plugins: ['loopback'] } },
     file: ['/opt/cni/bin/vlan', ''],
     note: 'vlan was removed from',
-  },
-  timezone: {
-    set: { timezone: 'Asia/Tokyo' },
-    reverted: { timezone: 'unchanged' },
-    file: ['/etc/readlink.out', '/usr/share/zoneinfo/Asia/Tokyo'],
-    note: 'keeps Asia/Tokyo',
   },
   'time-sources': {
     set: {},
@@ -96,8 +80,8 @@ const cases: Record<string, Case> = {
 
 test.each(Object.keys(leftoverKinds))('%s: each run after the revert has a note, until it is gone', async (type) => {
   const { set, reverted = {}, file, note } = cases[type] ?? assert.fail('add a case');
-  const box = await sandbox({ layers: ['/usr/local', '/opt'], folders: ['/sys/module'] });
-  for (const name of ['dpkg-query', 'ctr', 'readlink', 'systemctl']) await box.stub(name, `cat /etc/${name}.out; :`);
+  const box = await sandbox({ layers: ['/usr/local', '/opt'] });
+  for (const name of ['dpkg-query', 'systemctl']) await box.stub(name, `cat /etc/${name}.out; :`);
   await box.put('/var/lib/konverge/archives/nerdctl', '');
   await box.put(...file);
   async function run(vars: object) {

@@ -1,4 +1,3 @@
-import { parseDuration } from '../../kube/api/component-config.ts';
 import { getRequiredMtu } from '../../kube/calico/network.ts';
 import { componentFilesRoot } from '../../kube/kubeadm/component-files.ts';
 import { formatEndpoint } from '../../kube/kubeadm/settings.ts';
@@ -28,14 +27,14 @@ import {
   isWorker,
   usesDualStack,
 } from '../core/topology.ts';
-import { isMap, parseBoolean, toList, toNumber, toText } from '../core/values.ts';
+import { isMap, parseBoolean, toText } from '../core/values.ts';
 import type { ClusterVars } from '../vars.ts';
 import { listBackupDefects } from './downloads.ts';
 import { buildEndpointVars } from './endpoint/modes.ts';
 import { getEndpoint } from './endpoint/schema.ts';
 import { listHostPorts } from './firewall/ports.ts';
-import { getRequirements } from './host/requirements.ts';
-import { keepsSwap } from './kubeadm/kubelet.ts';
+import { getRequiredSysctls, getRequirements } from './host/requirements.ts';
+import { getShutdownSeconds } from './kubeadm/shutdown.ts';
 import { getPluginNeeds, networkPreflightSteps } from './network/schema.ts';
 import { buildRepositoryVars } from './proxy.ts';
 import { releaseNotesStep } from './release-notes.ts';
@@ -50,17 +49,6 @@ const selectsOtherSnapshotter = (table: unknown): boolean =>
       ? !['', 'overlayfs'].includes(value)
       : selectsOtherSnapshotter(value),
   );
-
-/** Returns the time for which the kubelet delays a shutdown, or undefined without graceful node shutdown. */
-function getShutdownSeconds(host: ClusterHost, controlPlane: ClusterHost): number | undefined {
-  const get = (field: string): unknown =>
-    [host, controlPlane].map(({ vars }) => vars.kubeadm.kubelet[field]).find((value) => value !== undefined);
-  const byPriority = toList(get('shutdownGracePeriodByPodPriority') ?? [])
-    .map((entry) => toNumber(getAtPath(entry, ['shutdownGracePeriodSeconds']) ?? 0))
-    .reduce((sum, seconds) => sum + seconds, 0);
-  const seconds = byPriority || (parseDuration(get('shutdownGracePeriod')) ?? 0) / 1000;
-  return isNode(host) && seconds > 0 ? seconds : undefined;
-}
 
 /** Returns undefined if the kubelet reserves nothing. An eviction threshold in percent is not counted. */
 function getReservations({ get }: KubeletSettings): { cpuList: string; cpus: number; memory: number } | undefined {
@@ -113,6 +101,8 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     ...omitUndefined({ pluginKernel: needs.kernel, cniConfig: needs.cniConfig }),
     ...((cluster.coredns?.upstreams.length ?? 0) > 0 && { hasDnsUpstreams: true }),
     minimumMtu: hasCalico ? getRequiredMtu({ ...cluster.calico, podSubnet: vars.cluster.podSubnet }) : undefined,
+    ...(cluster.calico.autodetection !== 'kubernetes-internal-ip' && { mayUseOtherInterface: true }),
+    ...(isNode(host) && { sysctls: getRequiredSysctls(host, controlPlane) }),
     kubeProxyMode: usesKubeProxy(cluster) ? asText(cluster.kubeadm.kubeProxy['mode']) : 'none',
     // A new host does not have a file of `componentFiles` yet.
     resolvConf: resolvConf?.startsWith(`${componentFilesRoot}/`) === true ? '' : resolvConf,
@@ -150,7 +140,6 @@ export const preflightRoleVars = ({ first }: ClusterMembers) => ({
     vip: getEndpoint(host.vars.cluster).vip ?? '',
     endpoint: formatEndpoint(buildEndpointVars(host.vars)),
     vipInterface: host.vars.keepalived.interface,
-    keepsSwap: keepsSwap(host),
     ...(isNode(host) && { repository: buildRepositoryVars(host.vars) }),
     requirements: buildPreflightRequirements(host, first),
   }),

@@ -2,8 +2,10 @@ import { createFinding, type Finding, withHost } from '../../cluster/core/status
 import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
 import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { getRequiredSysctls } from '../../cluster/features/host/requirements.ts';
 import { describeDisks, nearlyFullPercent } from '../../kube/diagnosis/host-causes.ts';
 import { chronySilent, clockFix } from '../../kube/host/clock.ts';
+import { checkSysctlConf } from '../../kube/host/sysctl-conf.ts';
 import { findOperations } from '../../kube/unfinished.ts';
 import type { Diagnostic } from '../../lib/index.ts';
 import { formatCount } from '../../lib/internal.ts';
@@ -25,6 +27,7 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
     ...expiryFindings(status.certificates, host, snapshot.at),
     ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
     ...repositoryKeyFindings(status.repositoryKey, snapshot.at),
+    ...sysctlFindings(status, host),
     ...memberFindings(status, host),
     ...backupFindings(status, host, snapshot.at),
     ...describeDisks(status.disks, nearlyFullPercent).map(({ message, fix }) =>
@@ -57,6 +60,11 @@ function nodeFindings(
     ...(api?.ready === false ? [createFinding('error', 'api', 'the API server is not ready')] : []),
   ];
 }
+
+const sysctlFindings = ({ sysctlConf = new Map() }: HostStatus, host: ClusterHost): readonly Finding[] =>
+  checkSysctlConf(sysctlConf, getRequiredSysctls(host)).map(({ message, fix }) =>
+    createFinding('warning', 'host', message, { fix }),
+  );
 
 function clockFindings({ clockMs, synchronized, isChronySilent }: HostStatus, maxOffsetMs: number): readonly Finding[] {
   if (isChronySilent) return [createFinding('warning', 'clock', chronySilent.message, { fix: chronySilent.fix })];

@@ -4,6 +4,7 @@ import { backupTimerFile, scheduledBackupDir } from '../../kube/backup/timer.ts'
 import { readMetricsUrl } from '../../kube/etcd/database.ts';
 import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
+import { parseSysctlConf, printSysctlConf, type SysctlConf } from '../../kube/host/sysctl-conf.ts';
 import { adminConf, adoptMarker, kubeletConf, rotationMarker, runcPath } from '../../kube/paths.ts';
 import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { parseRuntimeVersions, printRuntimeVersions, type RuntimeVersions } from '../../kube/upgrade/node-versions.ts';
@@ -47,6 +48,7 @@ export interface HostStatus {
   /** Set if the stacked etcd member would start a new cluster after the loss of its data. */
   readonly isEtcdUnprotected?: true;
   readonly renewal?: Renewal | undefined;
+  readonly sysctlConf?: SysctlConf;
   readonly repositoryKey?: readonly PublicKey[] | undefined;
 }
 
@@ -88,6 +90,7 @@ ${printRenewal}
 command -v kubectl >/dev/null 2>&1 || [ -e ${adoptMarker} ] || exit 0
 echo "kubelet $(systemctl is-active kubelet 2>/dev/null)"
 ${printRepositoryKey}
+${printSysctlConf}
 echo "version $(kubelet --version 2>/dev/null)"
 ${printRuntimeVersions(runcPath)}
 conf=${adminConf}; [ -f "$conf" ] || conf=${kubeletConf}
@@ -144,6 +147,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
     rotation: getValue('rotation')?.split(' ')[0],
     ...(reports(report, 'unprotected') && { isEtcdUnprotected: true }),
     renewal: parseRenewal(getValue('renewal')),
+    ...(reports(report, 'sysctl-conf') && { sysctlConf: parseSysctlConf(report) }),
     repositoryKey: parseRepositoryKey(report),
   };
 }

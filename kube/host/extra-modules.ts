@@ -1,4 +1,4 @@
-import { type AnyResource, asKonvergeError, type Facts, pkg } from '../../lib/index.ts';
+import { type AnyResource, asKonvergeError, type Facts, pkg, type Script, sh } from '../../lib/index.ts';
 
 /** Matches a standard kernel of RHEL 10 or later: `6.12.0-55.el10_0.x86_64`, or with a variant such as `+64k`. */
 const el10Kernel = /^(\d.*\.el[1-9]\d(?:_\d+)?)\.(?:x86_64(?:_v\d)?|aarch64)(?:\+([a-z0-9]+))?$/;
@@ -14,14 +14,18 @@ export function extraModulesPackage(kernel: string): { readonly name: string; re
   return version === undefined ? undefined : { name, version };
 }
 
+/** Prints `extra-modules VERSION` for each version of the package that the repositories have. */
+export const printOfferedModules = (name: string): Script =>
+  sh`timeout 30 dnf -q repoquery --queryformat 'extra-modules %{version}-%{release}\n' ${name} 2>/dev/null`;
+
 export const outdatedKernelFix =
   'the running kernel is outdated: run `dnf upgrade` and reboot the host, then run again';
 
 /**
- * Installs kernel-modules-extra for the running kernel. By its plain name, dnf would install it for the latest kernel.
+ * Installs kernel-modules-extra for a kernel. By its plain name, dnf would install it for the latest kernel.
  * Several versions are installed side by side, so an older one is not a downgrade.
  */
-export function extraModules({ kernel }: Facts): AnyResource {
+export function extraModules({ kernel }: Pick<Facts, 'kernel'>, fix = outdatedKernelFix): AnyResource {
   const { name = '', version = '' } = extraModulesPackage(kernel) ?? {};
   const modules = pkg(name, { version, allowDowngrade: true });
   const resource: typeof modules = {
@@ -34,7 +38,7 @@ export function extraModules({ kernel }: Facts): AnyResource {
       modules.apply(host, state, prior).catch((thrown: unknown) => {
         const error = asKonvergeError(thrown);
         if (error.code !== 'PackageMissing') throw error;
-        throw error.with({ fix: outdatedKernelFix });
+        throw error.with({ fix });
       }),
   };
   return resource;

@@ -3,6 +3,7 @@ import { componentFileName, fileContent } from '../../kube/kubeadm/component-fil
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeletCluster } from '../../kube/kubelet/defaults.ts';
 import { updateKubelet } from '../../kube/kubelet/local-config.ts';
+import { raiseShutdownLimit } from '../../kube/kubelet/shutdown-limit.ts';
 import { defineRole } from '../../lib/index.ts';
 import { storeSharedFields } from './stored-config.ts';
 
@@ -18,6 +19,7 @@ const kubeletConfigVars = z.strictObject({
     .optional()
     .describe("what kubeadm derives the kubelet's defaults from; without it, nothing is undone or compared"),
   repairDrift: clusterShape.repairDrift,
+  shutdownSeconds: z.number().optional().describe('time for which logind must let the kubelet delay a shutdown'),
   step: z.enum(['node', 'store']).optional().describe('update only the kubelet, or only the ConfigMap; default: both'),
   controlPlaneGroup: clusterShape.controlPlaneGroup,
   apiPort: clusterShape.apiPort,
@@ -31,7 +33,10 @@ export const kubeletConfig = defineRole({
   name: 'kubelet-config',
   vars: kubeletConfigVars,
   async run(context, vars) {
-    if (vars.step !== 'store') await updateKubelet(context, vars);
+    if (vars.step !== 'store') {
+      await raiseShutdownLimit(context, vars.shutdownSeconds);
+      await updateKubelet(context, vars);
+    }
     if (vars.step !== 'node' && context.host.groups.includes(vars.controlPlaneGroup))
       await storeSharedFields(context, vars);
   },

@@ -1,6 +1,5 @@
 // What a distribution's image may bring that konverge does not change. docs/reference/supported-platforms.md has the fixes.
 
-import { extraModulesPackage } from '../../kube/host/extra-modules.ts';
 import { type Report, reports } from '../../kube/host/report.ts';
 import { type Facts, type Script, sh } from '../../lib/index.ts';
 import { isAtLeast } from '../../lib/internal.ts';
@@ -12,20 +11,6 @@ if read -r enabled 2>/dev/null </sys/module/apparmor/parameters/enabled && [ "$e
   grep -qsF 'peer=cri-containerd.apparmor.d//&' /etc/apparmor.d/* || echo 'apparmor yes'
 fi
 if [ -d /etc/fapolicyd ] && systemctl is-active --quiet fapolicyd; then echo 'fapolicyd yes'; fi`;
-
-/** Prints the newest kernel, which boots by default, if it lacks the netfilter modules. */
-export const printNextKernel: Script = sh`
-newest=$(printf '%s\n' /lib/modules/*/vmlinuz | cut -d / -f 4 | sort -V | tail -n 1)
-grep -qs br_netfilter "/lib/modules/$newest/modules.dep" || echo "kernel-without-modules $newest"`;
-
-export function describeNextKernel({ kernel }: Facts, report: Report): readonly string[] {
-  const [next = kernel] = report('kernel-without-modules');
-  const modules = next === kernel ? undefined : extraModulesPackage(next);
-  if (modules === undefined) return [];
-  return [
-    `the newest kernel, ${next}, lacks the netfilter modules, so the pod network would fail after a reboot; run \`dnf install ${modules.name}-${modules.version}\``,
-  ];
-}
 
 export function describeAppArmor({ os, kernel }: Facts, report: Report): readonly string[] {
   if (os.id !== 'ubuntu' || !reports(report, 'apparmor') || !isAtLeast(getRelease(kernel), '6.17')) return [];

@@ -65,10 +65,6 @@ const hasSameProductUuid = (a: Facts, b: Facts): boolean =>
 const isPlaceholderUuid = (uuid: string): boolean =>
   /^(.)\1*$/.test(uuid.replaceAll('-', '')) || uuid === '03000200-0400-0500-0006-000700080009';
 
-/** Lists the other hosts that currently have the same hostname. */
-export const findDuplicateHostnames = (facts: Facts, others: readonly OtherHost[]): readonly string[] =>
-  others.filter((other) => other.facts.hostname === facts.hostname).map(({ name }) => name);
-
 /** Returns the name in the subject `CN=system:node:NAME` (kubernetes.io, "Using Node Authorization"), if it can be read. */
 export function readNodeName(pem: string): string | undefined {
   try {

@@ -1,19 +1,13 @@
 import { extraModulesPackage, needsExtraModules } from '../../kube/host/extra-modules.ts';
+import { noteShutdownLimit } from '../../kube/kubelet/shutdown-limit.ts';
 import { checkSubnetsUnchanged } from '../../kube/network/subnets.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { assertNoProblems, isDualStack, networkOfFamily, nthAddress } from '../../lib/internal.ts';
 import { checkEviction } from './eviction.ts';
-import { describeAppArmor, describeFapolicyd, describeNextKernel } from './host-notes.ts';
-import {
-  checkIdentity,
-  checkNodeName,
-  checkNodeVersion,
-  checkSameEndpoint,
-  findDuplicateHostnames,
-  type OtherHost,
-} from './identity.ts';
+import { describeAppArmor, describeFapolicyd } from './host-notes.ts';
+import { checkIdentity, checkNodeName, checkNodeVersion, checkSameEndpoint, type OtherHost } from './identity.ts';
 import { checkNewHost } from './install-checks.ts';
-import { describeSmallMtu, findDevice, type InstallQuery } from './install-probe.ts';
+import { checkMtu, findDevice, type InstallQuery } from './install-probe.ts';
 import { checkMachine } from './machine.ts';
 import { checkAddress, checkIpv6Address, checkOverlap, checkVip, describeIpvsLeftovers } from './network.ts';
 import { describeOtherFirewall } from './other-firewall.ts';
@@ -22,7 +16,6 @@ import { preflightProbe } from './probe.ts';
 import { checkProxy } from './proxy.ts';
 import { usableRepository } from './repository.ts';
 import { applyIgnore, type Results } from './results.ts';
-import { noteShutdownLimit } from './shutdown.ts';
 import { checkAuditLogSpace, listDirectories } from './storage.ts';
 import { type PreflightVars, preflightVars } from './vars.ts';
 
@@ -45,20 +38,15 @@ export const preflight = defineRole({
 
     const auditLog = checkAuditLogSpace(state.report, vars.requirements.auditLog);
     const eviction = checkEviction(state.report, state.joined, vars.requirements);
-    const duplicates = findDuplicateHostnames(facts, others);
     const overlaps = (['podSubnet', 'serviceSubnet'] as const).flatMap((name) => checkOverlap(name, vars[name], state));
     const identity = checkIdentity(host, facts, others);
+    const mtu = checkMtu(state.report, vars.requirements, all.length > 0);
     const ports = checkPorts(state, vars);
     const proxy = checkProxy(context.inventory, state, vars);
     noteAll(context, {
       'audit-log-space': auditLog.notes,
       'eviction-threshold': eviction.notes,
-      'small-mtu': describeSmallMtu(state.report, vars.requirements),
-      'swap-active': state.swaps.length > 0 &&
-        !vars.keepsSwap && [`swap is active (${state.swaps.join(', ')}); role swap will disable it`],
-      'duplicate-hostname': duplicates.length > 0 && [
-        `the hostname ${facts.hostname} is also used by ${duplicates.join(', ')}; role hostname will change it`,
-      ],
+      'small-mtu': mtu.notes,
       'hosts-not-compared': !allReachable && [`not compared with unreachable hosts: ${unreachable.join(', ')}`],
       // A joined node runs with these already, and the subnets of its cluster cannot change.
       'subnet-overlap': state.joined && overlaps.map(({ message }) => message),
@@ -67,7 +55,6 @@ export const preflight = defineRole({
       'no-proxy-incomplete': proxy.notes,
       'ipvs-leftovers': describeIpvsLeftovers(state, vars),
       'other-firewall': describeOtherFirewall(state.report),
-      'next-kernel-modules': describeNextKernel(facts, state.report),
       'apparmor-exec-signals': describeAppArmor(facts, state.report),
       fapolicyd: describeFapolicyd(state.report),
     });
@@ -85,6 +72,7 @@ export const preflight = defineRole({
       ...checkNewHost(facts, state, vars),
       auditLog: auditLog.problems,
       eviction: eviction.problems,
+      mtu: mtu.problems,
       identity: state.joined ? [] : identity,
       // An unreachable host may be the one that holds the VIP.
       vip: allReachable ? await checkVip(context, vip, { answers: state.vipAnswers, hosts }) : [],

@@ -1,5 +1,6 @@
 import { checkPlatform } from '../../kube/host/platform.ts';
 import { type Report, reports } from '../../kube/host/report.ts';
+import { checkSysctlConf, parseSysctlConf } from '../../kube/host/sysctl-conf.ts';
 import type { Diagnostic, Facts } from '../../lib/index.ts';
 import { problemIf } from '../../lib/internal.ts';
 import { checkCgroups, checkKernel, checkModules, checkNetworkKernel } from './kernel.ts';
@@ -26,6 +27,7 @@ function checkNode(facts: Facts, { report, platform }: PreflightState, vars: Pre
     kernel: checkKernel(facts, report, vars),
     cgroups: checkCgroups(report, vars),
     modules: checkModules(facts, report),
+    sysctls: checkSysctlConf(parseSysctlConf(report), vars.requirements.sysctls ?? {}),
     platform: checkPlatform(platform, vars.requirements),
     overlayfs: checkOverlayfs(report, vars),
     routing: checkRouting(report, vars),

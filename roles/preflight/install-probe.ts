@@ -1,12 +1,15 @@
 import { localConfig } from '../../kube/endpoint/local-haproxy.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
+import { printOfferedModules } from '../../kube/host/extra-modules.ts';
 import { platformProbe } from '../../kube/host/platform.ts';
 import type { Report } from '../../kube/host/report.ts';
+import { printSysctlConf } from '../../kube/host/sysctl-conf.ts';
 import { ufwIsActive } from '../../kube/host/ufw.ts';
 import { controlPlaneManifests, kubeletConfig, markerDir } from '../../kube/paths.ts';
 import { type Facts, kernelModule, lines, type Script, sh } from '../../lib/index.ts';
 import { kernelOptions } from './kernel.ts';
 import { conflictCheck, distributionUnits } from './leftovers.ts';
+import type { Verdict } from './results.ts';
 import type { Requirements } from './vars.ts';
 
 // The scripts for a host that has not joined yet. Each prints `KEY VALUE` lines; a missing line never fails a check.
@@ -96,8 +99,7 @@ read -r locked 2>/dev/null </proc/sys/kernel/modules_disabled
 done`;
 
 const offeredModules = (name: string): Script => sh`
-modprobe -nq br_netfilter 2>/dev/null ||
-  timeout 30 dnf -q repoquery --queryformat 'extra-modules %{version}-%{release}\n' ${name} 2>/dev/null`;
+modprobe -nq br_netfilter 2>/dev/null || ${printOfferedModules(name)}`;
 
 /** Without `resolvConf`, kubeadm gives the kubelet the file of systemd-resolved if that service is active. */
 const resolver = (resolvConf: string | undefined): Script => sh`
@@ -136,6 +138,7 @@ export function nodeScript(query: InstallQuery): Script {
     kernelConfig,
     cgroups,
     leftovers,
+    printSysctlConf,
     ...(modules.length === 0 ? [] : [kernelModules(modules)]),
     ...(modulesPackage === undefined ? [] : [offeredModules(modulesPackage)]),
     // An empty resolvConf tells the kubelet to use no file.
@@ -154,11 +157,17 @@ export const findDevice = ({ interfaces }: Facts, address: string): string | und
 const mtuScript = (device: string): Script =>
   sh`! read -r mtu 2>/dev/null <${`/sys/class/net/${device}/mtu`} || printf 'mtu %s %s\n' "$mtu" ${device}`;
 
-/** Only a note, because the host may reach the other nodes through another interface. */
-export function describeSmallMtu(report: Report, { minimumMtu = 0 }: Requirements): readonly string[] {
+/**
+ * Checks the interface that has the host's address. It is only a note if Calico may choose another interface, or if no
+ * traffic leaves the only host.
+ */
+export function checkMtu(report: Report, requirements: Requirements, hasOtherHosts: boolean): Verdict {
+  const { minimumMtu = 0, mayUseOtherInterface = false } = requirements;
   const [mtu, device] = report('mtu')[0]?.split(' ') ?? [];
-  if (!(Number(mtu) < minimumMtu)) return [];
-  return [
-    `${device} has the MTU ${mtu}, but encapsulated pod traffic needs ${minimumMtu}: lower calico.mtu, or large packets will be lost`,
-  ];
+  if (!(Number(mtu) < minimumMtu)) return { problems: [], notes: [] };
+  const message = `${device} has the MTU ${mtu}, but pod traffic needs ${minimumMtu}, so large packets would be lost`;
+  const fix = 'lower calico.mtu, or raise the MTU of the interface';
+  return hasOtherHosts && !mayUseOtherInterface
+    ? { problems: [{ message, fix }], notes: [] }
+    : { problems: [], notes: [`${message}; ${fix}`] };
 }

@@ -7,7 +7,7 @@ import { subnetsScript } from '../../kube/network/subnets.ts';
 import { adminConf, apiServerCertFile, initMarker, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import { lines, type Probe, type Script, sh } from '../../lib/index.ts';
 import { named } from '../../lib/internal.ts';
-import { printNextKernel, printSecurityModules } from './host-notes.ts';
+import { printSecurityModules } from './host-notes.ts';
 import { hostScript, type InstallQuery, nodeScript } from './install-probe.ts';
 import { printOtherFirewall } from './other-firewall.ts';
 import { printOnlineCpus } from './reservations.ts';
@@ -38,7 +38,6 @@ export interface PreflightState {
   readonly routes: readonly Route[];
   /** The name servers in resolv.conf(5) and, on a new host, those behind systemd-resolved. */
   readonly dns: readonly string[];
-  readonly swaps: readonly string[];
   /** The free space of each data directory, in MiB. */
   readonly free: readonly { readonly path: string; readonly mib: number }[];
   /** Whether the kubelet has credentials for a cluster. */
@@ -100,7 +99,6 @@ echo 'begin route'; ip -o -4 route show 2>/dev/null; echo end
 if [ -r /etc/resolv.conf ]; then
   while read -r word value || [ "$word" ]; do [ "$word" != nameserver ] || printf 'dns %s\n' "$value"; done </etc/resolv.conf
 fi
-{ read -r head; while read -r swap; do printf 'swap %s\n' "$swap"; done; } 2>/dev/null </proc/swaps
 if [ "\${HTTPS_PROXY-}\${https_proxy-}" ]; then printf 'proxy %s\n' "\${NO_PROXY:-\${no_proxy-}}"; fi
 if ${hasJoined}; then
   echo 'joined yes'
@@ -111,11 +109,10 @@ if ${hasJoined}; then
 fi`;
 
 /** The parts for new and joined hosts that depend on the vars. */
-const anyHost = ({ node, managesFirewall, modulesPackage, reserved, eviction = [] }: InstallQuery): Script =>
+const anyHost = ({ node, managesFirewall, reserved, eviction = [] }: InstallQuery): Script =>
   lines(
     ...(managesFirewall === true ? [printOtherFirewall] : []),
     ...(node ? [printSecurityModules] : []),
-    ...(modulesPackage === undefined ? [] : [printNextKernel]),
     ...(reserved === undefined ? [] : [printOnlineCpus]),
     ...(eviction.length === 0 ? [] : [spaceIfJoined([...new Set(eviction.map(({ path }) => path))])]),
   );
@@ -157,7 +154,6 @@ export function parsePreflightState(out: string): PreflightState {
     listeners: report('listen').flatMap(parseListener),
     routes: report('route').flatMap(parseRoute),
     dns: [...new Set([...report('dns').map((line) => line.trim()), ...report('pod-dns')])],
-    swaps: report('swap').map((line) => line.replace(/\s.*$/, '')),
     free: report('free').flatMap(parseFree),
     missing: report('missing'),
     joined: report('joined').length > 0,

@@ -47,6 +47,8 @@ const checkName = z.enum([
   'repository',
   'downloads',
   'eviction',
+  'mtu',
+  'sysctls',
 ]);
 
 export type CheckName = z.output<typeof checkName>;
@@ -62,6 +64,11 @@ const requirements = z.strictObject({
   modules: names.describe('kernel modules that must be available'),
   tunnelModule: z.string().optional().describe("module of the pod network's encapsulation; not checked in a container"),
   minimumMtu: z.int().optional().describe('MTU that pod traffic needs between the nodes'),
+  mayUseOtherInterface: z
+    .boolean()
+    .optional()
+    .describe("whether pod traffic may use another interface than that of the host's address"),
+  sysctls: z.record(z.string(), z.number()).optional().describe('the values that a node requires'),
   kubeProxyMode: z.string().optional().describe("kube-proxy's mode, or none"),
   pluginKernel: z.string().optional().describe('oldest kernel that the network plugin supports'),
   cniConfig: z.string().optional().describe('file of the network plugin in /etc/cni/net.d; no other may precede it'),
@@ -115,7 +122,6 @@ export const preflightVars = preflightSettings.extend({
   vip: clusterShape.vip.describe('virtual IP; must be unused, or held by a host of the inventory'),
   endpoint: z.string().optional().describe('HOST:PORT of the API endpoint; a joined node must already use it'),
   vipInterface: z.string().optional().describe("interface for the VIP; default: the interface with the host's address"),
-  keepsSwap: z.boolean().default(false).describe('whether swap stays on'),
   repository: kubePackagesVars
     .pick({ deb: true, rpm: true })
     .optional()

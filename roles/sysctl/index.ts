@@ -1,8 +1,8 @@
 import { defineRole } from '../../lib/index.ts';
 import { sysctlsWithoutLeftoverNote } from '../../lib/internal.ts';
 import { beginChange } from './leftovers.ts';
-import { loadedModules, modulePackage } from './modules.ts';
-import { configureNetworkServices } from './network-services.ts';
+import { loadedModules, modulePackages } from './modules.ts';
+import { configureNetworkServices, noCloudSetup } from './network-services.ts';
 import { fileNames } from './paths.ts';
 import { acceptRouterAdvertisements, advertisementsProbe } from './router-advertisements.ts';
 import { protectOtherUses } from './shared-file.ts';
@@ -22,7 +22,8 @@ export const sysctl = defineRole({
 
     const sysctlFile = sysctlsWithoutLeftoverNote(fileNames(vars).settings, settings);
     await ensure(
-      modulePackage(facts, vars),
+      vars.assumesNode === true && noCloudSetup,
+      await modulePackages(context, vars),
       keepRouterAdvertisements === true && acceptRouterAdvertisements(await read(advertisementsProbe(facts)), settings),
       // net.bridge.* and net.netfilter.* exist only while their modules are loaded.
       loadedModules(vars),

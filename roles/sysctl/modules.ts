@@ -1,12 +1,14 @@
 import { extraModules, needsExtraModules } from '../../kube/host/extra-modules.ts';
-import { type AnyResource, absent, type Facts, kernelModule } from '../../lib/index.ts';
+import { type AnyResource, absent, type Context, kernelModule } from '../../lib/index.ts';
+import { nextKernelModules } from './next-kernel.ts';
 import { fileNames } from './paths.ts';
 import { modulesToLoad, type SysctlVars } from './vars.ts';
 
-/** Returns the package of the modules that some distributions leave out of their kernel package, if it is needed. */
-export function modulePackage(facts: Facts, vars: SysctlVars): AnyResource | false {
+/** Returns the packages of the modules that some distributions leave out of their kernel package, if they are needed. */
+export async function modulePackages(context: Context, vars: SysctlVars): Promise<readonly AnyResource[]> {
   const hasExtraModule = modulesToLoad(vars).some((module) => /^(br.netfilter|ip.vs)$/.test(module));
-  return hasExtraModule && needsExtraModules(facts) && extraModules(facts);
+  if (!hasExtraModule || !needsExtraModules(context.facts)) return [];
+  return [extraModules(context.facts), ...(await nextKernelModules(context))];
 }
 
 /** Loads the modules now and at boot. */

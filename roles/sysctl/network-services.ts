@@ -1,10 +1,29 @@
 // Keeps systemd-networkd and NetworkManager from changing the pod network.
 
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
-import { type Context, file, service, sh } from '../../lib/index.ts';
-import { rootFile, serviceWithReload } from '../../lib/internal.ts';
+import { kubeletConf } from '../../kube/paths.ts';
+import { type AnyResource, type Context, file, precondition, refused, service, sh } from '../../lib/index.ts';
+import { rootFile, serviceWithReload, withQuery } from '../../lib/internal.ts';
 import type { SysctlEnvironment } from './overrides.ts';
 import { type SysctlVars, unmanagedDevicesFile } from './vars.ts';
+
+/** Refuses to disable the service that gives a cloud server its further addresses and routes, unless the host is a node. */
+export const noCloudSetup: AnyResource = precondition('conflicts', 'nm-cloud-setup', {
+  probe: withQuery(
+    { kind: 'fixed', output: '' },
+    {
+      script: sh`if [ -d /etc/NetworkManager/conf.d ] && [ ! -e ${kubeletConf} ] &&
+  systemctl is-enabled nm-cloud-setup.service nm-cloud-setup.timer 2>/dev/null | grep -qx enabled; then echo enabled; fi`,
+      parse: (out: Buffer) => out.toString().trim() === 'enabled',
+    },
+  ),
+  refuse: (isEnabled) =>
+    isEnabled
+      ? refused('role sysctl without a name prepares a Kubernetes node, and would disable nm-cloud-setup', {
+          fix: "set name to apply only your settings, or networkManager: 'unmanaged' for a node",
+        })
+      : undefined,
+});
 
 export async function configureNetworkServices(
   { ensure }: Context,

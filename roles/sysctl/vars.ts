@@ -83,6 +83,8 @@ type GivenVars = z.output<typeof givenVars>;
 export interface SysctlVars extends GivenVars {
   readonly modules: z.output<typeof kernelModules>;
   readonly networkManager: z.output<typeof networkManager>;
+  /** Set if NetworkManager is configured by default, and no var shows that the host is meant to be a node. */
+  readonly assumesNode?: true;
 }
 
 export const forwarding = 'net.ipv4.ip_forward';
@@ -102,7 +104,8 @@ function completeVars(vars: GivenVars): SysctlVars {
       'sysctl-node-defaults',
     );
   }
-  return complete;
+  const isBridged = modulesToLoad({ ...vars, modules: vars.modules ?? [] }).some((name) => /^br.netfilter$/.test(name));
+  return vars.networkManager === undefined && !isBridged ? { ...complete, assumesNode: true } : complete;
 }
 
 /** Sysctls that exist only while a module is loaded, by prefix. */

@@ -157,11 +157,16 @@ describe('preflight', () => {
   });
 
   test.each([
-    [1400, true],
-    [1500, false],
-  ])('the MTU %i is too small for 1500: %s', async (mtu, isNoted) => {
-    const step = preflight({ ...single, requirements: { minimumMtu: 1500 } });
-    expect((await run(step, 'mn01', { mn01: `mtu ${mtu} eth0` }, [mn01])).notes.includes('calico.mtu')).toBe(isNoted);
+    [1400, {}, 2, 'refused'],
+    [1400, { mayUseOtherInterface: true }, 2, 'noted'],
+    [1400, {}, 1, 'noted'],
+    [1500, {}, 2, 'accepted'],
+  ])('the MTU %i with %j among %i hosts is %s where 1500 is needed', async (mtu, more, count, expected) => {
+    const step = preflight({ ...single, requirements: { minimumMtu: 1500, ...more } });
+    const hosts = [mn01, { ...mn01, name: 'other', address: '10.0.0.99' }].slice(0, count);
+    const { error, notes } = await run(step, 'mn01', { mn01: `mtu ${mtu} eth0` }, hosts);
+    const isRefused = error?.includes('the MTU') === true;
+    expect(isRefused ? 'refused' : notes.includes('calico.mtu') ? 'noted' : 'accepted').toBe(expected);
   });
 });
 

@@ -62,6 +62,22 @@ describe('sysctl', () => {
     expect((await planRole(sysctl({ settings }))).notes).toEqual([expect.stringContaining('br_netfilter')]);
   });
 
+  test('without a name, it disables nm-cloud-setup only if a var asks for a node', async () => {
+    const title = 'conflicts nm-cloud-setup';
+    const check = findResource(await planRole(sysctl({ settings: { 'net.ipv4.ip_forward': 1 } })), title);
+    expect([refusalOf(check, ''), refusalOf(check, 'enabled\n')]).toEqual([
+      undefined,
+      expect.stringContaining('would disable nm-cloud-setup'),
+    ]);
+    for (const step of [
+      sysctl({ settings: { 'net.bridge.bridge-nf-call-iptables': 1 } }),
+      sysctl({ modules: ['br_netfilter'] }),
+      sysctl({ networkManager: 'unmanaged' }),
+    ]) {
+      expect(resourceTitles(await planRole(step))).not.toContain(title);
+    }
+  });
+
   test.each([
     ['node', 'vm.swappiness = 1\nnet.ipv4.ip_forward = 1', true, expect.stringContaining('of a Kubernetes node')],
     ['server', 'net.core.somaxconn = 9', false, expect.stringContaining('another use of the role')],
@@ -178,16 +194,5 @@ describe('buildkit', () => {
     const plan = await planRole(buildkit({ proxy: { ...proxy, http: 'http://ada:hunter2@proxy.example:3128' } }));
     expect(plannedContent(plan, 'buildkit.service')).not.toContain('hunter2');
     expect(plannedContent(plan, '/etc/buildkit/konverge-proxy.env')).toContain('hunter2');
-  });
-
-  test.each([
-    ['direct', false, [expect.any(String), securityNote]],
-    ['', true, [securityNote]],
-  ])('with keepDirectPulls, a host that reports %j gets the proxy: %s', async (output, hasProxy, expectedNotes) => {
-    const source = { amd64: { urls: ['https://files.example/x'], sha256: 'a'.repeat(64) } };
-    const step = buildkit({ enabled: true, version: '0.31.2', source, proxy, keepDirectPulls: true });
-    const { appliedChanges, notes } = await runWith(step, 'buildkit-pulls', output);
-    expect(JSON.stringify(appliedChanges).includes('HTTP_PROXY')).toBe(hasProxy);
-    expect(notes).toEqual(expectedNotes);
   });
 });

@@ -97,6 +97,10 @@ export function getRequirements(host: ClusterHost, controlPlane: ClusterHost = h
   };
 }
 
+/** Returns the values that a node requires, by key. */
+export const getRequiredSysctls = (host: ClusterHost, controlPlane?: ClusterHost): Record<string, number> =>
+  Object.fromEntries(getRequirements(host, controlPlane).sysctls.map(({ key, value }) => [key, value]));
+
 const reservedPortsKey = 'net.ipv4.ip_local_reserved_ports';
 
 // The kernel's default, ip-sysctl.rst.

@@ -5,6 +5,7 @@ import { resolveMirror } from '../../core/mirrors.ts';
 import { type ClusterHost, isControlPlane, isNode, usesDualStack } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
 import { effectiveKubeadm, getComponentFiles, type SecurityVars } from '../security/components.ts';
+import { getShutdownSeconds } from './shutdown.ts';
 
 type KubeletFields = ClusterVars['kubeadm']['kubelet'];
 
@@ -45,6 +46,7 @@ export function kubeletRoleVars(nodes: readonly ClusterHost[]) {
       unsharedKubelet: isControlPlane(host) ? fieldsMissingIn(configured, kubeletFields(host.vars)) : {},
       kubeletExtraArgs: effectiveKubeadm(host.vars).kubeletExtraArgs,
       ...omitUndefined({ files: getComponentFiles(host.vars)?.kubelet, repairDrift: host.vars.kubeadm.repairDrift }),
+      ...omitUndefined({ shutdownSeconds: getShutdownSeconds(host, nodes[0]) }),
       cluster: describeCluster(host.vars),
       apiPort: host.vars.cluster.apiPort,
     }),

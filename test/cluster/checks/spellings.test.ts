@@ -207,7 +207,7 @@ test.each<[string, object]>([
   [kubelet('protect-kernel-defaults: T'), { sysctls: { 'kernel.panic': 10 } }],
   [kubelet('fail-cgroupv1: "True"'), { preflight: { requirements: { failCgroupV1: true } } }],
   [kubelet('fail-cgroupv1: "0"'), { upgrade: { kubelet: { failCgroupV1: false } } }],
-  [kubelet('fail-swap-on: F'), { preflight: { keepsSwap: true } }],
+  [kubelet('fail-swap-on: F'), { swap: { keep: true } }],
   [api('service-node-port-range: 30000+99'), { firewall: { ports: port('30000-30099/tcp') } }],
   ['network: { plugin: none }', { preflight: { requirements: { calico: undefined } } }],
   ['containerd: { extra: "# snapshotter = \'zfs\'" }', { preflight: { requirements: { overlayfs: true } } }],

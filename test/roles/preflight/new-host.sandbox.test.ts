@@ -5,7 +5,6 @@ import { calicoPorts } from '../../../kube/calico/network.ts';
 import { parseReport } from '../../../kube/host/report.ts';
 import { requiredPorts } from '../../../kube/ports.ts';
 import { asKonvergeError, type Facts, sh } from '../../../lib/index.ts';
-import { printNextKernel } from '../../../roles/preflight/host-notes.ts';
 import { preflight } from '../../../roles/preflight/index.ts';
 import { kernelOptions } from '../../../roles/preflight/kernel.ts';
 import { type preflightVars } from '../../../roles/preflight/vars.ts';
@@ -216,22 +215,9 @@ test.each<[string, Scenario, string[]]>([
   ['apparmor yes', ubuntu('7.0.0-14-generic'), ['AppArmor']],
   ['apparmor yes', ubuntu('6.8.0-50-generic'), []],
   ['iptables -P INPUT DROP', {}, ['does not manage']],
-  ['kernel-without-modules 6.12.0-55.el10.x86_64', el10, []],
 ])('%j is at most a note (%#)', async (line, scenario, notes) => {
   expect(await check(() => `${line}\n`, scenario)).toEqual({
     problems: '',
     notes: notes.map((text) => expect.stringContaining(text)),
   });
-});
-
-test('a note names the newest kernel until it has its modules', async () => {
-  const box = await sandbox({ layers: ['/usr/lib'] });
-  const notes = async () => {
-    const { stdout } = await runOn('dash', printNextKernel, box.environment);
-    return (await check(() => stdout.toString(), el10)).notes;
-  };
-  for (const release of [55, 124]) await box.put(`/usr/lib/modules/6.12.0-${release}.el10.x86_64/vmlinuz`, '');
-  expect(await notes()).toEqual([expect.stringContaining('dnf install kernel-modules-extra-6.12.0-124.el10`')]);
-  await box.put('/usr/lib/modules/6.12.0-124.el10.x86_64/modules.dep', 'kernel/net/bridge/br_netfilter.ko.xz:\n');
-  expect(await notes()).toEqual([]);
 });

@@ -40,7 +40,6 @@ describe.each(shells)('preflightProbe in %s', (shell) => {
     expect(state).toMatchObject({
       listeners: [{ protocol: 'tcp', address: '[::ffff:127.0.0.1]', port: 10250, owners: ['kubelet', 'sh'] }],
       dns: ['10.0.0.1', 'fd00::1'],
-      swaps: ['/dev/sda2'],
       missing: [],
       joined: true,
       certificate: pem.trim(),

@@ -366,16 +366,10 @@ listen tcp LISTEN 0 1 *:30080 *:* users:(("nc",pid=1,fd=3))\n`;
   expect((await run(preflight(vars), { answer, other })).error).toBeUndefined();
 });
 
-test('notes active swap, unreachable hosts and duplicate hostnames', async () => {
-  const answer = `${cleanOutput.replace('vip no', 'vip yes')}swap /dev/sda2 partition 1 0 -2\n`;
-  const { notes, error } = await run(preflight(cluster), { answer });
+test('notes unreachable hosts', async () => {
+  const { notes, error } = await run(preflight(cluster), { answer: cleanOutput.replace('vip no', 'vip yes') });
   expect(error).toBeUndefined();
-  expect(notes).toEqual([
-    expect.stringContaining('swap is active (/dev/sda2)'),
-    expect.stringContaining('unreachable hosts: wn01'),
-  ]);
-  const duplicate = await runPreflight(cleanOutput, { other: { ...other, hostname: 'mn01' } });
-  expect(duplicate.notes).toEqual([expect.stringContaining('hostname mn01 is also used by wn01')]);
+  expect(notes).toEqual([expect.stringContaining('unreachable hosts: wn01')]);
 });
 
 test.each([

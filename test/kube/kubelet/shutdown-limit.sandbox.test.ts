@@ -1,14 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import type { Probe } from '../../../lib/index.ts';
-import { noteShutdownLimit } from '../../../roles/preflight/shutdown.ts';
+import { noteShutdownLimit, raiseShutdownLimit } from '../../../kube/kubelet/shutdown-limit.ts';
+import { type Probe, tasks } from '../../../lib/index.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
+import { runRole } from '../../support/role-machine.ts';
 import { sandbox } from '../../support/sandbox.ts';
 
 const packaged = '/usr/lib/systemd/logind.conf.d/unattended-upgrades-logind-maxdelay.conf';
 const folder = '/etc/systemd/logind.conf.d';
 
 describe.each(shells)('the limit of logind in %s', (shell) => {
-  test('is noted only if the kubelet cannot raise it', async () => {
+  test("is raised over that of a package, and noted if it is the operator's own", async () => {
     const box = await sandbox();
     const setDelay = (path: string, value: string) =>
       box.put(path, `[Login]\n# /a comment\nInhibitDelayMaxSec=${value}\n`);
@@ -28,12 +29,21 @@ describe.each(shells)('the limit of logind in %s', (shell) => {
 
     await setDelay(packaged, '30');
     await setDelay(`${folder}/99-kubelet.conf`, '120');
-    expect(await notesFor(120)).toContain(`needs 120 s, but ${packaged} limits InhibitDelayMaxSec to 30 s; mask`);
-    expect(await notesFor(30)).toBe('');
+    const raise = async (seconds: number) =>
+      (
+        await runRole(
+          box,
+          tasks('limit', (context) => raiseShutdownLimit(context, seconds)),
+        )
+      ).changed;
+    expect([await notesFor(120), await raise(30)]).toEqual(['', []]);
+    expect(await raise(120)).toEqual([`file ${folder}/zz-konverge.conf`]);
+    expect(await raise(120)).toEqual([]);
+    await raise(150);
+    expect(await box.get(`${folder}/zz-konverge.conf`)).toContain('InhibitDelayMaxSec=150');
 
-    await box.put(`${folder}/unattended-upgrades-logind-maxdelay.conf`, '');
-    expect(await notesFor(120)).toBe('');
     await setDelay(`${folder}/zz.conf`, '1min 30s');
     expect(await notesFor(120)).toContain('to 90 s; remove that line');
+    expect(await raise(120)).toEqual([]);
   });
 });

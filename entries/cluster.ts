@@ -33,6 +33,7 @@ export {
   ownershipGuard,
   renewalGuard,
   restoreGuard,
+  upgradeGuard,
 } from '../cluster/features/guard.ts';
 export { driftSteps } from '../cluster/features/kubeadm/drift.ts';
 export {

@@ -46,9 +46,10 @@ export {
   type VarsSource,
 } from './inventory/types.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
+export type { DecidedVars } from './play/decided-vars.ts';
 export { defineRole, tasks } from './play/define-role.ts';
 export { type ExtensiblePlaybook, extensionPoints } from './play/extension-points.ts';
-export type { Guard, GuardContext, GuardProblem } from './play/guard.ts';
+export type { Guard, GuardContext, GuardProblem, HostDefaults } from './play/guard.ts';
 export {
   type Cluster,
   type ClusterOf,

@@ -174,6 +174,7 @@ async function checkAdoption(
 
 /** Once every host is konverge's, this is the guard of `site`. */
 export const adoptionGuard = (accepted: readonly string[]): Guard<ClusterVars> => ({
+  ...clusterGuard,
   async check(context) {
     const hosts = context.hosts.filter(isClusterHost);
     const pending = await Promise.all(hosts.map((host) => context.read(host.name, needsAdoptionProbe(host))));

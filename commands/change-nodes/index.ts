@@ -1,7 +1,8 @@
 // The playbook `change-nodes`. See docs/operations/change-nodes.md.
 
 import { isClusterHost, isNode } from '../../cluster/core/topology.ts';
-import { changeGuard, observationProbe } from '../../cluster/features/guard.ts';
+import { changeGuard } from '../../cluster/features/guard.ts';
+import { observationProbe } from '../../cluster/features/observation.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import type { Cluster, GuardContext, GuardProblem, InventoryDefinition } from '../../lib/index.ts';
 import { playbook } from '../../lib/index.ts';
@@ -47,7 +48,7 @@ export function changeNodesPlaybook(site: ClusterPlaybook, { drain = [] }: Chang
   return playbook<InventoryDefinition<Groups, ClusterVars>, Groups>('change-nodes', build, {
     scope: isClusterHost,
     optional: ['etcd', 'workers'],
-    guard: { check },
+    guard: { ...changeGuard, check },
     epilogue: () =>
       drain.length > 0
         ? 'Next, change the addresses on the machines and in hosts.ts. Then run: npx konverge change-nodes'

@@ -2,8 +2,8 @@
 
 import type { ClusterHost } from '../../cluster/core/topology.ts';
 import { isControlPlane } from '../../cluster/core/topology.ts';
-import { observationProbe } from '../../cluster/features/guard.ts';
 import { driftRoles } from '../../cluster/features/kubeadm/drift.ts';
+import { observationProbe } from '../../cluster/features/observation.ts';
 import type { Context } from '../../lib/index.ts';
 import { refused } from '../../lib/index.ts';
 import { chrony } from '../../roles/chrony/index.ts';

@@ -68,6 +68,7 @@ export const {
   stageDownloads,
   statusSchema,
   unusedDownloadsStep,
+  upgradeGuard,
   upgradeStages,
   usesDualStack,
   usesExternalEtcd,

@@ -12,7 +12,9 @@ import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type HostStep, type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
+import type { Host } from '../inventory/types.ts';
 import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
+import { type DecidedVars, isSameDecision, withDecidedVars } from '../play/decided-vars.ts';
 import type { Play, Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
@@ -50,7 +52,7 @@ import {
 import { collectTags, formatListing, formatVarsListing } from './listing.ts';
 import { findProjectRoot, isPackaged } from './program.ts';
 import { requireConfirmation } from './prompts.ts';
-import { createFileViews, runPlaybook } from './run-playbook.ts';
+import { createFileViews, type PreparedRun, runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
 
 export interface RunRequest<G extends string, V> {
@@ -241,8 +243,10 @@ async function runSelection<G extends string, V>(
 /** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
 async function selectAndValidate<G extends string, V>(
   { book, flags, plan, selection }: Invocation<G, V>,
-  inventory: LoadedInventory<G, V>,
+  loaded: LoadedInventory<G, V>,
+  decided: DecidedVars<unknown> = book.guard?.defaults?.assume(loaded.hosts) ?? new Map(),
 ) {
+  const inventory = { ...loaded, hosts: withDecidedVars(loaded.hosts, decided) };
   if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
   const stored = plan === undefined ? flags.resume && "the last run's limit" : "the plan's limit";
   const hosts = resolveLimit(selection.limit, inventory, stored || '--limit');
@@ -272,14 +276,15 @@ async function selectAndValidate<G extends string, V>(
       selection,
       vars: await readVarsArguments(flags.vars),
     });
-  return { selection, runnable, prepared };
+  return { selection, runnable, prepared, decided };
 }
 
 function toRun<G extends string, V>(
-  { book, flags, program, inventoryFile, plan, lastRun, hooks, frontend }: Invocation<G, V>,
+  invocation: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
-  { selection, runnable, prepared }: Selected<G, V>,
-) {
+  { selection, runnable, prepared, decided }: Selected<G, V>,
+): PreparedRun & { readonly inventory: readonly Host<V>[] } {
+  const { book, flags, program, inventoryFile, plan, lastRun, hooks, frontend } = invocation;
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
   // Only the journal uses the code fingerprint, and check mode writes no journal.
   const fingerprint = {
@@ -303,6 +308,10 @@ function toRun<G extends string, V>(
     resumed,
     plays,
     guard: book.guard,
+    rebuild: async (observed) =>
+      isSameDecision(observed, decided)
+        ? undefined
+        : toRun(invocation, inventory, await selectAndValidate(invocation, inventory, observed)),
     hooks,
     frontend,
   };

@@ -1,3 +1,4 @@
+import { abortable } from '../core/async.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import type { Invocation } from '../engine/batch-step.ts';
@@ -8,13 +9,14 @@ import { handleInterrupts, type InterruptHandler, interruptedByUser } from '../e
 import { createProbeCache, timeoutNote } from '../engine/prefetch/probe-cache.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
-import { createWorkTracker } from '../engine/remaining-work.ts';
-import { runGuard, withSkipHint } from '../engine/run-guard.ts';
+import { createWorkTracker, type WorkTracker } from '../engine/remaining-work.ts';
+import { createGuardReader, runGuard, withSkipHint } from '../engine/run-guard.ts';
 import { runPlays, type ScheduledRun, skipPlays } from '../engine/schedule.ts';
 import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
-import type { Guard } from '../play/guard.ts';
+import { type DecidedVars, withDecidedVars } from '../play/decided-vars.ts';
+import type { Guard, GuardContext } from '../play/guard.ts';
 import { showsDrift } from '../report/drift.ts';
 import type { Recap, RunEvent, Stop, Undeclared } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
@@ -33,7 +35,7 @@ import { emitProjectNotes, type Frontend } from './frontend.ts';
 import type { Hooks } from './hooks.ts';
 import { readVarsArguments } from './inventory.ts';
 import { createOperatorPrompt, createStepPrompt } from './prompts.ts';
-import { createRetryAdvisor } from './retry.ts';
+import { createRetryAdvisor, type RetryAdvisor } from './retry.ts';
 import { openPlaybookRecords, type PlaybookRecords } from './undeclared.ts';
 
 /** A playbook whose plays are selected and validated. No host has been contacted yet. */
@@ -51,6 +53,8 @@ export interface PreparedRun {
   readonly readsHostVars?: boolean;
   readonly plays: readonly PreparedPlay[];
   readonly guard?: Guard<unknown> | undefined;
+  /** Returns the run for the values that the guard has observed, or undefined if it had assumed them. @throws BadInput */
+  readonly rebuild?: (observed: DecidedVars<unknown>) => Promise<PreparedRun | undefined>;
   /** Whether the operator has to confirm a run, as for `reset`. */
   readonly needsConsent?: boolean;
   /** Set with `--plan`. */
@@ -68,19 +72,18 @@ export const listTargets = (prepared: PreparedRun): readonly string[] =>
 
 /** Runs the plays, reports their progress and returns the exit code. */
 export async function runPlaybook(prepared: PreparedRun): Promise<number> {
-  const { flags, inventory, plays } = prepared;
+  const { flags, inventory } = prepared;
   currentRun().playbook = prepared.playbook;
   const names = listTargets(prepared);
   const credentials = await collectCredentials(inventory, new Set(names), flags, prepared.prompter);
 
-  const work = createWorkTracker(plays);
-  const retry = createRetryAdvisor(prepared, work);
+  // The plays are final only once the guard has observed the hosts.
+  let progress: Progress | undefined;
   const view = combineViews([...(await createFileViews(flags)), prepared.frontend.createView()]);
   const counts = createRecapCounter();
-  const journal = flags.check ? undefined : createJournalRecorder(plays, prepared);
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => {
-    for (const observer of [counts, journal, work, retry, waits]) observer?.show(event);
+    for (const observer of [counts, progress?.journal, progress?.work, progress?.retry, waits]) observer?.show(event);
     if (flags.out !== undefined || isDrift(event)) events.push(event);
     view.show(event);
   }, listDriftNoteIds(prepared));
@@ -92,6 +95,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const records = openPlaybookRecords(prepared, emit);
   const { pool, interrupts } = openPool(prepared, credentials, emit, records);
 
+  const reader = openGuardReader(prepared, credentials, { pool, interrupts, waits });
+
   let refused: readonly string[] = [];
   let stop: Stop | undefined;
   let undeclared: readonly Undeclared[] = [];
@@ -99,19 +104,25 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     const { loaded, selection } = prepared;
     const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
     const invocation = { inventory: loaded, diff: flags.diff, selection, vars, pool, ask };
-    const run = createRun(prepared, { invocation, emit, interrupts, counts, journal, waits });
-    reportResumedRun(prepared.resumed, emit, counts);
-    refused = await findRefusedHosts(run, prepared, credentials);
-    stop = await runUnlessRefused({ ...run, declarations: records?.tracker }, prepared, refused);
+    const decided = await prepared.guard?.defaults?.observe(reader);
+    const final = { ...prepared, ...(decided && (await prepared.rebuild?.(decided))) };
+    progress = trackProgress(final);
+    const hosts = withDecidedVars(reader.hosts, decided ?? new Map());
+    const run = createRun(final, { invocation, emit, interrupts, counts, journal: progress.journal, waits });
+    reportResumedRun(final.resumed, emit, counts);
+    refused = final.guard === undefined ? [] : await runGuard(run, final.guard, { hosts, read: reader.read });
+    await reader.close();
+    stop = await runUnlessRefused({ ...run, declarations: records?.tracker }, final, refused);
     failForPostponedFaults(run, names);
     undeclared = (await records?.finish(run, pool, counts, stop !== undefined)) ?? [];
   } finally {
     interrupts.dispose();
-    await pool.close();
+    await Promise.all([reader.close(), pool.close()]);
     stopNotes();
     waits.stop();
   }
 
+  const { work, retry, journal } = progress;
   const recap = counts.recap([...new Set([...names, ...refused])], countRoundTrips(pool));
   if (interrupts.isRequested()) stop = { cause: 'interrupt', reason: 'it was interrupted' };
   const stopped = stop && work.describe(stop);
@@ -132,6 +143,19 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   // Resuming a refused run would only repeat the refusal.
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
+}
+
+/** What follows the events of a run through its plays. */
+interface Progress {
+  readonly work: WorkTracker;
+  readonly retry: RetryAdvisor;
+  readonly journal: JournalRecorder | undefined;
+}
+
+function trackProgress(prepared: PreparedRun): Progress {
+  const work = createWorkTracker(prepared.plays);
+  const journal = prepared.flags.check ? undefined : createJournalRecorder(prepared.plays, prepared);
+  return { work, retry: createRetryAdvisor(prepared, work), journal };
 }
 
 /** Creates the run's connections, and the handler that interrupts them. */
@@ -176,23 +200,25 @@ async function runUnlessRefused(
   return { cause: 'guard', reason: `the playbook has refused ${formatHostList(refused)}, so no host was changed` };
 }
 
-/** Runs the playbook's guard. It does not lock the hosts that no play runs on, so other runs can use them. */
-async function findRefusedHosts(
-  run: ScheduledRun,
+/** Opens the hosts for the playbook's guard. It does not lock those that no play runs on, so other runs can use them. */
+function openGuardReader(
   prepared: PreparedRun,
   { hosts, options }: HostCredentials<Host>,
-): Promise<readonly string[]> {
-  if (prepared.guard === undefined) return [];
+  { pool, interrupts, waits }: Pick<RunDependencies, 'interrupts' | 'waits'> & { readonly pool: HostPool },
+): GuardContext<unknown> & { close(): Promise<void> } {
   const targets = new Set(listTargets(prepared));
   const { needsSupportedSystem } = prepared.hooks;
   const others = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
-  const end = run.startActivity?.({ host: '', what: "the playbook's check of all hosts" });
-  try {
-    return await runGuard(run, prepared.guard, hosts, (host) => (targets.has(host) ? run.pool : others));
-  } finally {
-    end?.();
-    await others.close();
-  }
+  const open: HostPool['open'] = (host) =>
+    abortable((targets.has(host) ? pool : others).open(host), interrupts.abandoned);
+  const end = prepared.guard && waits.start({ host: '', what: "the playbook's check of all hosts" });
+  let closed: Promise<void> | undefined;
+  const close = (): Promise<void> => {
+    if (closed === undefined) end?.();
+    closed ??= others.close();
+    return closed;
+  };
+  return { hosts, read: createGuardReader(open, waits.start), close };
 }
 
 interface RunEnd {

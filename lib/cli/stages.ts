@@ -1,9 +1,11 @@
 import { asKonvergeError, KonvergeError } from '../core/errors.ts';
-import { createHostPool } from '../engine/host-pool.ts';
+import { createHostPool, type HostPool } from '../engine/host-pool.ts';
 import { runProbe } from '../engine/results.ts';
-import { checkGuard } from '../engine/run-guard.ts';
+import { createGuardReader } from '../engine/run-guard.ts';
 import { withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
+import { withDecidedVars } from '../play/decided-vars.ts';
+import type { Guard } from '../play/guard.ts';
 import type { Stage, Stages } from '../play/stages.ts';
 import { printToStderr } from '../report/index.ts';
 import { stageFile } from '../state/stage-file.ts';
@@ -72,8 +74,7 @@ async function findStages<V>(stages: Stages<V>, run: StageRun<V>, interrupted: s
   const pool = createHostPool(hosts, { check: true, connection: options, needsSupportedSystem });
   try {
     // The probes of `find` must not run on hosts that the guard refuses. The run itself reports those.
-    if (run.guard !== undefined && (await checkGuard(run.guard, hosts, (host) => pool.open(host))).length > 0)
-      return [];
+    if (run.guard !== undefined && (await isRefused(run.guard, hosts, pool))) return [];
     return await stages.find({
       hosts: withoutLeavingHosts(run.inventory),
       skippedHosts: listSkippedHosts(run).map(({ name }) => name),
@@ -83,6 +84,12 @@ async function findStages<V>(stages: Stages<V>, run: StageRun<V>, interrupted: s
   } finally {
     await pool.close();
   }
+}
+
+async function isRefused(guard: Guard<unknown>, hosts: readonly Host[], pool: HostPool): Promise<boolean> {
+  const read = createGuardReader((host) => pool.open(host));
+  const decided = (await guard.defaults?.observe({ hosts, read })) ?? new Map();
+  return (await guard.check({ hosts: withDecidedVars(hosts, decided), read })).length > 0;
 }
 
 function inStage(cause: unknown, stage: Stage | undefined): unknown {

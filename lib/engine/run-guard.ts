@@ -1,33 +1,43 @@
-import { abortable } from '../core/async.ts';
+import pLimit from 'p-limit';
 import { asKonvergeError, isHostError, isUnreachable, type KonvergeError, refusedForFindings } from '../core/errors.ts';
-import { groupBy } from '../core/objects.ts';
+import { getOrAdd, groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
-import type { Guard, GuardProblem } from '../play/guard.ts';
+import type { Guard, GuardContext } from '../play/guard.ts';
 import type { Probe } from '../resources/contract.ts';
+import { createBatchedReader } from './batched-reader.ts';
 import type { HostPool } from './host-pool.ts';
-import { runProbe } from './results.ts';
+import { isCacheable } from './prefetch/probe-cache.ts';
+import { parseProbeResult } from './results.ts';
 import type { ScheduledRun } from './schedule.ts';
 import { describeRead, during, type StartActivity } from './waiting.ts';
 
-/** Returns the problems that the guard finds. `open` connects to a host. */
-export function checkGuard(
-  guard: Guard<unknown>,
-  hosts: readonly HostView[],
+/** Returns the `read` of a guard. Nothing changes while a guard runs, so each output is kept. `open` connects to a host. */
+export function createGuardReader(
   open: HostPool['open'],
   startActivity?: StartActivity,
-): Promise<readonly GuardProblem[]> {
-  async function read<State>(host: string, probe: Probe<State>): Promise<State | undefined> {
+): GuardContext<unknown>['read'] {
+  const readBatched = createBatchedReader(async (host) => (await open(host)).session, pLimit(Number.POSITIVE_INFINITY));
+  const outputs = new Map<string, Promise<Buffer>>();
+
+  async function readOutput(host: string, { script }: Probe<unknown>): Promise<Buffer> {
+    await open(host);
+    const activity = startActivity?.({ host, what: describeRead(script) });
+    return during(activity, () => readBatched(host, { script, parse: (out) => out }));
+  }
+
+  return async (host, probe) => {
     try {
-      const { session } = await open(host);
-      return await during(startActivity?.({ host, what: describeRead(probe.script) }), () => runProbe(session, probe));
+      const stdout = await (isCacheable(probe.script)
+        ? getOrAdd(outputs, `${host} ${probe.script.text}`, () => readOutput(host, probe))
+        : readOutput(host, probe));
+      return parseProbeResult(probe, { code: 0, stdout, stderr: Buffer.alloc(0), ms: 0 }, 'read');
     } catch (thrown) {
       const error = asKonvergeError(thrown);
       // The plays report an unavailable host and an interruption.
       if (error.code === 'Interrupted' || (isHostError(error) && error.code !== 'ProbeFailed')) return undefined;
       throw error.at({ host });
     }
-  }
-  return guard.check({ hosts, read });
+  };
 }
 
 /** Adds the way to continue to the error of an unreachable host that the guard can do without. */
@@ -45,12 +55,9 @@ export function withSkipHint(
 export async function runGuard(
   run: ScheduledRun,
   guard: Guard<unknown>,
-  hosts: readonly HostView[],
-  poolOf: (host: string) => HostPool,
+  context: GuardContext<unknown>,
 ): Promise<readonly string[]> {
-  const open: HostPool['open'] = (host) => abortable(poolOf(host).open(host), run.abandoned);
-  const found = await checkGuard(guard, hosts, open, run.startActivity);
-  const problems = groupBy(found, ({ host }) => host);
+  const problems = groupBy(await guard.check(context), ({ host }) => host);
   for (const [host, findings] of problems) run.fail(host, undefined, refusedForFindings(findings).at({ host }));
   return [...problems.keys()];
 }

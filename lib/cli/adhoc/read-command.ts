@@ -1,6 +1,7 @@
 import pLimit from 'p-limit';
 import type { z } from 'zod';
 import { redact } from '../../core/secret.ts';
+import { createBatchedReader } from '../../engine/batched-reader.ts';
 import { createHostPool } from '../../engine/host-pool.ts';
 import { withoutLeavingHosts } from '../../inventory/index.ts';
 import type { HostView, Inventory } from '../../inventory/types.ts';
@@ -13,7 +14,6 @@ import { type Hooks, noHooks } from '../hooks.ts';
 import { type HostFlags, hostFlags, readHostFlags } from '../host-flags.ts';
 import { loadCliInventory, selectLimitedHosts } from '../inventory.ts';
 import { type Command, formatInvocation, print } from '../program.ts';
-import { createBatchedReader } from './batched-reader.ts';
 import { type Drift, measureDrift } from './drift.ts';
 
 /** The inventory and host access that a read-only command receives. */

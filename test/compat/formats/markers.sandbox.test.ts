@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { observationProbe } from '../../../cluster/features/guard.ts';
+import { observationProbe } from '../../../cluster/features/observation.ts';
 import { clusterVars } from '../../../cluster/vars.ts';
 import { markedAs } from '../../../commands/adopt/convert/steps.ts';
 import { findChange } from '../../../commands/change-nodes/plan.ts';

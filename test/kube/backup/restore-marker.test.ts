@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { observationProbe } from '../../../cluster/features/guard.ts';
+import { observationProbe } from '../../../cluster/features/observation.ts';
 import { chooseRestoreId, formatRestoreMarker, restoreRecordProbe } from '../../../kube/backup/restore-marker.ts';
 import { fixture } from '../../compat/formats/fixtures.ts';
 import { probeFileTree } from '../../support/probe-file-tree.ts';

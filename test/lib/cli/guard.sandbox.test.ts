@@ -1,7 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { playbookCommand } from '../../../lib/cli/main.ts';
-import { type Playbook, play, sh, tasks } from '../../../lib/index.ts';
+import { type HostView, type Playbook, play, sh, tasks } from '../../../lib/index.ts';
+import { getAtPath } from '../../../lib/internal.ts';
 import { runInProcess } from '../../support/in-process.ts';
 import { startThreeHosts, type ThreeHosts } from '../../support/three-hosts.ts';
 
@@ -59,4 +60,48 @@ test.each([
 test('the output names a refused host that --limit leaves out, and the fix', async () => {
   const { stdout, stderr } = await run('h3', '--plain', '--limit', 'h1');
   expect(stdout + stderr).toMatch(/h3[^]*is bad[^]*fix it/);
+});
+
+/** Runs a playbook with a step for the hosts whose var `mode` is `old`. Only h2 has that, and it is assumed to be `new`. */
+async function runWithDefaults(...args: readonly string[]) {
+  const modeProbe = (name: string) => ({ script: sh`[ ${name} = h2 ] && printf old || printf new`, parse: String });
+  const isOld = ({ vars }: HostView): boolean => getAtPath(vars, ['mode']) === 'old';
+  const report = tasks('report', ({ note }) => Promise.resolve(note('ran')));
+  const checked: string[] = [];
+  const book: Playbook = {
+    name: 'guarded',
+    build: ({ all }) => [play('Start', all, [tasks('start', () => Promise.resolve()), report.when(isOld)])],
+    guard: {
+      defaults: {
+        assume: (hosts) => new Map(hosts.map(({ name }) => [name, [{ mode: 'new' }]])),
+        async observe({ hosts, read }) {
+          const modes = hosts.map(async ({ name }) => [name, [{ mode: await read(name, modeProbe(name)) }]] as const);
+          return new Map(await Promise.all(modes));
+        },
+      },
+      async check({ hosts, read }) {
+        await Promise.all(hosts.map(({ name }) => read(name, modeProbe(name))));
+        checked.push(...hosts.filter(isOld).map(({ name }) => name));
+        return [];
+      },
+    },
+  };
+  const file = join(three.folder, 'three.ts');
+  return { ...(await runInProcess(playbookCommand(book), { folder: three.folder, file, args })), checked };
+}
+
+test.each([
+  [[], ['h2']],
+  [['--check'], ['h2']],
+  [['--limit', 'h2'], ['h2']],
+  [['--limit', 'h1'], []],
+])('with %j, the checks and the plays get the observed vars, and the run is complete', async (args, ran) => {
+  const { code, stdout, stderr, checked } = await runWithDefaults('--json', ...args);
+  expect({ code, ran: hostsOf(stdout, 'note'), checked }).toEqual({ code: 0, ran, checked: ['h2'] });
+  expect(stderr).not.toContain('to resume');
+});
+
+test('a listing shows the steps of new hosts', async () => {
+  const { stdout } = await runWithDefaults('--list-tasks');
+  expect([stdout.includes('start'), stdout.includes('report')]).toEqual([true, false]);
 });

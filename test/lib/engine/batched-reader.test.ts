@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { expect, test } from 'vitest';
-import { createBatchedReader } from '../../../lib/cli/adhoc/batched-reader.ts';
+import { createBatchedReader } from '../../../lib/engine/batched-reader.ts';
 import { sh } from '../../../lib/index.ts';
 import { openFakeHost } from '../../../lib/testing/fake-session.ts';
 import { host } from '../../../lib/testing/hosts.ts';

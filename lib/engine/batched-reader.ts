@@ -1,10 +1,10 @@
 import type { LimitFunction } from 'p-limit';
-import type { Session } from '../../connection/session.ts';
-import { yieldToEventLoop } from '../../core/async.ts';
-import { getOrAdd } from '../../core/objects.ts';
-import { parseProbeResult } from '../../engine/results.ts';
-import type { CommandResult, Probe } from '../../resources/contract.ts';
-import type { Script } from '../../script/sh.ts';
+import type { Session } from '../connection/session.ts';
+import { yieldToEventLoop } from '../core/async.ts';
+import { getOrAdd } from '../core/objects.ts';
+import type { CommandResult, Probe } from '../resources/contract.ts';
+import type { Script } from '../script/sh.ts';
+import { parseProbeResult } from './results.ts';
 
 interface RoundTrip {
   readonly scripts: Script[];

@@ -23,7 +23,10 @@ export interface ObservedCluster<Fact> {
 }
 
 /** Returns the values of the vars that a host has left unset, or undefined to leave them so. */
-export type Decision<Fact> = (observed: ObservedHost<Fact>) => VarsPatch<ClusterVars> | undefined;
+export type Decision<Fact> = {
+  // As a method, it lets defaults with different facts share a list.
+  decide(observed: ObservedHost<Fact>): VarsPatch<ClusterVars> | undefined;
+}['decide'];
 
 /** cluster/features/running-defaults.ts lists these, and applies them. */
 export interface RunningDefault<Fact> {

@@ -35,6 +35,11 @@ import { staticPods } from './features/static-pods/schema.ts';
 import { cluster } from './features/topology/schema.ts';
 import { drain, upgradePath } from './features/upgrade/schema.ts';
 
+const buildkitEnabled = z
+  .boolean()
+  .optional()
+  .describe('install BuildKit; false stops and disables an installed one, and keeps its cache; default: not installed');
+
 const useContainerdSettings = z
   .boolean()
   .optional()
@@ -62,7 +67,7 @@ export const clusterVars = z.strictObject({
     .enum(['configure', 'ignore'])
     .optional()
     .describe(
-      'hosts in none of controlPlane, workers and etcd: configure (the default) applies the OS settings of a node; ignore leaves them alone',
+      'hosts in none of controlPlane, workers and etcd: configure applies the OS settings of a node; ignore leaves them alone; default: ignore, unless the host was configured earlier or is the time server',
     ),
   preflight: preflightSettings.prefault({}),
   packages: packagesSettings.prefault({}),
@@ -74,15 +79,21 @@ export const clusterVars = z.strictObject({
     'sysctls to set in addition to those a node requires; write several numbers as one string',
   ),
   networkManager,
-  firewall: firewallMode,
+  firewall: firewallMode
+    .optional()
+    .describe(
+      `${firewallMode.description}. Default: rules for a new host with an active firewalld; any other active firewall needs a value`,
+    ),
   firewalld: firewalldSettings.prefault({}),
-  selinux: selinuxMode,
+  selinux: selinuxMode
+    .optional()
+    .describe(`${selinuxMode.description}. Default: no change; a new cluster on enforcing hosts needs a value`),
   etcd: etcdSettings.prefault({}),
   containerd: containerdSettings.prefault({}),
   crictl: crictlSettings.prefault({}),
   cniPlugins: cniPluginsSettings.prefault({}),
   nerdctl: nerdctlSettings.prefault({}),
-  buildkit: buildkitSettings.extend({ useContainerdSettings }).prefault({}),
+  buildkit: buildkitSettings.extend({ enabled: buildkitEnabled, useContainerdSettings }).prefault({}),
   helm: helmSettings.prefault({}),
   keepalived: keepalivedSettings.extend({ priority: keepalivedPriority }).prefault({}),
   haproxy: haproxySettings.prefault({}),

@@ -11,7 +11,7 @@ export * from '../../kube/downloads/sources.ts';
 interface ComponentVars {
   readonly cluster: { readonly etcd: string };
   readonly nerdctl: { readonly enabled: boolean };
-  readonly buildkit: { readonly enabled: boolean };
+  readonly buildkit: { readonly enabled?: boolean | undefined };
 }
 
 /** Lists the artifacts that at least one host of the cluster downloads. */
@@ -21,7 +21,7 @@ export function listArtifacts({ cluster, nerdctl, buildkit }: ComponentVars): re
     ...always,
     ...(cluster.etcd === 'external' ? ['etcd' as const] : []),
     ...(nerdctl.enabled ? ['nerdctl' as const] : []),
-    ...(buildkit.enabled ? ['buildkit' as const] : []),
+    ...(buildkit.enabled === true ? ['buildkit' as const] : []),
   ];
 }
 

@@ -33,11 +33,13 @@ export const isNode = (host: Pick<ClusterHost, 'name' | 'address' | 'groups' | '
   ['controlPlane', 'workers'].some((group) => host.groups.includes(group)) ||
   !(host.groups.includes('etcd') || servesBundle(host));
 
+/** Whether the host is in none of the cluster's groups, and serves no bundle. */
+export const isOutsideCluster = (host: ClusterHost): boolean =>
+  !['controlPlane', 'workers', 'etcd'].some((group) => host.groups.includes(group)) && !servesBundle(host);
+
 /** Whether the built-in playbooks manage the host. See the var `nonClusterHosts`. */
 export const isClusterHost = (host: ClusterHost): boolean =>
-  host.vars.nonClusterHosts !== 'ignore' ||
-  ['controlPlane', 'workers', 'etcd'].some((group) => host.groups.includes(group)) ||
-  servesBundle(host);
+  host.vars.nonClusterHosts !== 'ignore' || !isOutsideCluster(host);
 
 /** Lists the control-plane nodes that are not leaving. */
 export const listControlPlanes = (hosts: readonly ClusterHost[]): readonly ClusterHost[] =>

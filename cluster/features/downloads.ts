@@ -85,7 +85,7 @@ function checkVersions({ versions, cluster, network, buildkit }: ClusterVars): r
     ...checkCrictlVersion(versions),
     ...(cluster.etcd === 'external' ? checkEtcdVersion(versions) : []),
     ...(network.plugin === 'calico' ? checkCalicoVersion(versions) : []),
-    ...(buildkit.enabled ? checkBuildkitVersion(versions) : []),
+    ...(buildkit.enabled === true ? checkBuildkitVersion(versions) : []),
   ].map(({ component, ...problem }) => ({ path: ['versions', component], ...problem }));
 }
 

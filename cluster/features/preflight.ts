@@ -90,6 +90,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
   const cluster = controlPlane.vars;
   const hasCalico = cluster.network.plugin === 'calico';
   const needs = getPluginNeeds(cluster);
+  const undecided = (['firewall', 'selinux'] as const).filter((name) => vars[name] === undefined);
   return {
     containerd: vars.versions.containerd,
     containerdRoot: containerdRoot(vars.containerd),
@@ -114,6 +115,7 @@ export function buildPreflightRequirements(host: ClusterHost, controlPlane: Clus
     ...(isNode(host) && omitUndefined({ reserved: getReservations(kubelet) })),
     ...(isNode(host) && { eviction: listEvictionThresholds(host, controlPlane, kubelet) }),
     ...(vars.firewall !== 'unmanaged' && { managesFirewall: true }),
+    ...(undecided.length > 0 && { undecided }),
     publicPorts: vars.firewall === 'rules' ? vars.firewalld.extra : undefined,
     ignorePreflightErrors: vars.kubeadm.ignorePreflightErrors,
   };

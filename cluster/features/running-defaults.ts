@@ -4,9 +4,11 @@ import type { DecidedVars, GuardContext, HostDefaults, VarsPatch } from '../../l
 import type { HostState, ObservedHost, RunningDefault } from '../core/running-defaults.ts';
 import { type ClusterHost, isClusterHost } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
+import { protectionsDefault } from './host/protections.ts';
 import { type Observation, observationProbe } from './observation.ts';
+import { outsideHostsDefault } from './topology/outside-hosts.ts';
 
-const runningDefaults: readonly RunningDefault<unknown>[] = [];
+const runningDefaults: readonly RunningDefault<unknown>[] = [protectionsDefault, outsideHostsDefault];
 
 /** What a host has. */
 export interface HostObservation {

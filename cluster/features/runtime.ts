@@ -49,14 +49,17 @@ export const buildContainerdSettings = (vars: ClusterVars) => ({
 
 /** By default, an installed BuildKit is not restarted only to give it containerd's settings. */
 function buildBuildkitSettings(vars: ClusterVars) {
-  const { useContainerdSettings, ...settings } = vars.buildkit;
+  const { useContainerdSettings, enabled = false, ...settings } = vars.buildkit;
   const { proxy, registries } = buildContainerdSettings(vars);
   const hasAny = proxy !== undefined || Object.keys(registries).length > 0;
-  const isUsed = settings.enabled && hasAny && useContainerdSettings !== false;
+  const isUsed = enabled && hasAny && useContainerdSettings !== false;
   return {
+    enabled,
     ...settings,
+    // Without the var, a project's own play may have installed it.
+    ...(vars.buildkit.enabled === false && { stop: true }),
     // A BuildKit that was installed earlier may still use the proxy.
-    ...(!settings.enabled && proxy !== undefined && { proxy }),
+    ...(!enabled && proxy !== undefined && { proxy }),
     ...(isUsed && { proxy, registries, keepDirectPulls: useContainerdSettings === undefined }),
   };
 }
@@ -85,7 +88,7 @@ export const runtimeRoleVars = {
     ...undoDroppedVars(vars),
     version: vars.versions.buildkit,
     ...takeOverVars(vars),
-    source: vars.buildkit.enabled ? artifactSources('buildkit', vars) : {},
+    source: vars.buildkit.enabled === true ? artifactSources('buildkit', vars) : {},
   }),
   helm: ({ vars }: ClusterHost) => buildHelmVars(vars),
   cniPlugins: ({ vars }: ClusterHost) => ({
@@ -205,7 +208,7 @@ function checkCniPluginNames({ cniPlugins, versions, checksums }: ClusterVars): 
 }
 
 const withTool = (name: 'nerdctl' | 'buildkit'): Condition =>
-  unless((vars) => vars[name].enabled, `while ${name} is disabled`, `remove it, or set ${name}.enabled: true`);
+  unless((vars) => vars[name].enabled === true, `while ${name} is disabled`, `remove it, or set ${name}.enabled: true`);
 
 const checkInsecureRegistries = ({ containerd }: ClusterVars): readonly Problem[] =>
   Object.entries(containerd.registries).flatMap(([registry, { skipVerify }]) => {

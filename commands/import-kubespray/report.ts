@@ -93,7 +93,10 @@ function listDifferences({ groups }: AnsibleInventory, translations: readonly Ho
       : [`no route reflectors are set up on ${abbreviateNames(reflectors)} (calico_rr)`]),
     'cluster DNS has the tenth address of the service network instead of the third',
     'components without a converted version get the one that konverge selects for the Kubernetes version',
-    ...unless('firewall', 'the host firewall is turned off; set firewall: rules to keep one'),
+    ...unless(
+      'firewall',
+      "an active firewalld gets the cluster's ports, and an active ufw is refused; set firewall: off to disable them",
+    ),
     ...unless('timezone', "the hosts' time zone is set to UTC; set timezone to keep another"),
     "chrony replaces the hosts' time service",
     ...unless('chrony.servers', 'the time comes from a public pool; set chrony.servers to use your own'),

@@ -2,7 +2,6 @@
 
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
 import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
-import type { Proxy } from '../../kube/host/proxy.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
 import { rollbackDir, sections, undoRecord, withQuery } from '../../lib/internal.ts';
 import { proxyFile, unitName, unitPath } from './paths.ts';
@@ -39,17 +38,20 @@ const installationProbe: Probe<Readonly<Record<'hasUnit' | 'hasProxyFile' | 'has
 
 const removal = `systemctl disable --now buildkit && rm -f ${unitPath} ${proxyFile} /etc/buildkit/buildkitd.toml /usr/local/bin/buildkitd /usr/local/bin/buildctl`;
 
-/** Notes that the service still runs, and removes a leftover proxy password. */
-async function removeLeftovers(context: Context, proxy: Proxy | undefined, scope: UndoDropped): Promise<void> {
+/** Stops the service or notes that it still runs, and removes a leftover proxy password. */
+async function removeLeftovers(context: Context, { proxy, stop }: BuildkitVars, scope: UndoDropped): Promise<void> {
   const { ensure, note, read } = context;
   const [recorded, { hasUnit, hasProxyFile, hasCopies }] = await Promise.all([
     record.read(context),
     read(installationProbe),
   ]);
-  if (hasUnit) {
-    note(`buildkit.enabled is false, but buildkit.service keeps its last settings; to remove it, run \`${removal}\``, {
-      id: 'buildkit-kept',
-    });
+  if (hasUnit && stop !== true) {
+    note(
+      `buildkit.enabled is not set, but buildkit.service keeps its last settings; set it to false to stop the service, or to remove it, run \`${removal}\``,
+      {
+        id: 'buildkit-kept',
+      },
+    );
   }
 
   if (hasCopies) await ensure(absent(copies, { recursive: true }));
@@ -62,7 +64,7 @@ async function removeLeftovers(context: Context, proxy: Proxy | undefined, scope
   const { files } = proxyEnvironment(proxy, proxyFile);
   const restartOn = files.length > 0 ? files : [unitWithoutProxyFile()];
   await ensure(
-    hasUnit && [restartOn, service(unitName, { running: 'any', restartOn })],
+    hasUnit && [restartOn, stop !== true && service(unitName, { running: 'any', restartOn })],
     (files.length === 0 || !hasUnit) && [absent(proxyFile), proxyFileForgotten()],
   );
 }
@@ -74,9 +76,11 @@ const unitWithoutProxyFile = (): AnyResource =>
     each: (line) => (line === `EnvironmentFile=${proxyFile}` ? undefined : line),
   });
 
-/** Without `undoDropped`, a disabled role does not look at the host. */
-export async function removeLeftoversIfAsked(context: Context, { proxy, undoDropped }: BuildkitVars): Promise<void> {
-  if (undoDropped !== undefined) await removeLeftovers(context, proxy, undoDropped);
+/** Without `stop` and `undoDropped`, a disabled role does not look at the host. */
+export async function removeLeftoversIfAsked(context: Context, vars: BuildkitVars): Promise<void> {
+  if (vars.stop === true && (await context.read(installationProbe)).hasUnit)
+    await context.ensure(service(unitName, { enabled: false, running: false }));
+  if (vars.undoDropped !== undefined) await removeLeftovers(context, vars, vars.undoDropped);
 }
 
 /** The updates of the host's record, which go before and after the change of the proxy's file. */

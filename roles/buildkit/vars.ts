@@ -9,12 +9,8 @@ import { takeOverShape } from '../../kube/host/replacement.ts';
 import { artifact, type Diagnostic, fields } from '../../lib/index.ts';
 import { isAtLeast, problemIf } from '../../lib/internal.ts';
 
-const enabledVar = (byDefault: boolean): z.ZodDefault<z.ZodBoolean> =>
-  z.boolean().default(byDefault).describe('install BuildKit; false does not uninstall it');
-
 /** The section `buildkit` of a cluster's vars. Add a var here if a cluster may set it. */
 export const buildkitSettings = z.strictObject({
-  enabled: enabledVar(false),
   /** The containerd namespace of built images. Default: `k8s.io`, the kubelet's. */
   namespace: fields.containerdNamespace.describe('containerd namespace for built images; the kubelet uses k8s.io'),
 });
@@ -22,7 +18,12 @@ export const buildkitSettings = z.strictObject({
 export const buildkitVars = buildkitSettings
   .extend({
     /** Default: true. `false` skips the role, and uninstalls nothing. */
-    enabled: enabledVar(true),
+    enabled: z.boolean().default(true).describe('install BuildKit; false does not uninstall it'),
+    /** With `enabled: false`: stops and disables a BuildKit that konverge has installed. */
+    stop: z
+      .boolean()
+      .optional()
+      .describe('with enabled: false, stop and disable an installed BuildKit; its cache stays'),
     /** The same value as for the role containerd. */
     proxy: proxySchema.optional().describe('HTTP proxy for base images, and the hosts that bypass it'),
     /** The same value as for the role containerd. Logins come from the client, as with `nerdctl login`. */

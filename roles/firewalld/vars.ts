@@ -6,7 +6,6 @@ import { hostNetworks, parseNetwork } from '../../lib/internal.ts';
 
 export const firewallMode = z
   .enum(['off', 'rules', 'unmanaged'])
-  .default('off')
   .describe(
     'off: disable the firewall. rules: run firewalld and open the ports that the cluster needs. unmanaged: leave it as it is',
   );
@@ -20,8 +19,8 @@ export const firewalldSettings = z.strictObject({
 });
 
 export const firewalldVars = firewalldSettings.extend({
-  /** `off`, the default, DISABLES firewalld and ufw. `rules` opens a cluster's ports. `unmanaged` changes nothing. */
-  mode: firewallMode.unwrap().optional().describe(`${firewallMode.description}. Default: off`),
+  /** `off` DISABLES firewalld and ufw. `rules` opens a cluster's ports. `unmanaged` changes nothing. */
+  mode: firewallMode.optional().describe(`${firewallMode.description}. Default: off, unless a firewall is active`),
   ports: z
     .array(portSchema)
     .default([])

@@ -13,6 +13,7 @@ import { checkAddress, checkIpv6Address, checkOverlap, checkVip, describeIpvsLef
 import { describeOtherFirewall } from './other-firewall.ts';
 import { checkPorts } from './ports.ts';
 import { preflightProbe } from './probe.ts';
+import { checkProtections } from './protections.ts';
 import { checkProxy } from './proxy.ts';
 import { usableRepository } from './repository.ts';
 import { applyIgnore, type Results } from './results.ts';
@@ -79,7 +80,11 @@ export const preflight = defineRole({
     };
     const { problems, notes } = applyIgnore(results, vars.ignore);
     noteAll(context, { 'preflight-ignored': notes });
-    assertNoProblems([...checkSubnetsUnchanged(state.report, vars), ...problems]);
+    assertNoProblems([
+      ...checkSubnetsUnchanged(state.report, vars),
+      ...checkProtections(state.report, vars.requirements),
+      ...problems,
+    ]);
   },
 });
 

@@ -1,6 +1,7 @@
 import { hasJoined } from '../../kube/drift/node-state.ts';
 import { memberMarker } from '../../kube/etcd/external/paths.ts';
 import { type PlatformState, platformProbe } from '../../kube/host/platform.ts';
+import { printProtections } from '../../kube/host/protections.ts';
 import { parseReport, type Report } from '../../kube/host/report.ts';
 import { isClusterDevice } from '../../kube/network/devices.ts';
 import { subnetsScript } from '../../kube/network/subnets.ts';
@@ -109,9 +110,10 @@ if ${hasJoined}; then
 fi`;
 
 /** The parts for new and joined hosts that depend on the vars. */
-const anyHost = ({ node, managesFirewall, reserved, eviction = [] }: InstallQuery): Script =>
+const anyHost = ({ node, managesFirewall, reserved, undecided, eviction = [] }: InstallQuery): Script =>
   lines(
     ...(managesFirewall === true ? [printOtherFirewall] : []),
+    ...(undecided === undefined ? [] : [printProtections]),
     ...(node ? [printSecurityModules] : []),
     ...(reserved === undefined ? [] : [printOnlineCpus]),
     ...(eviction.length === 0 ? [] : [spaceIfJoined([...new Set(eviction.map(({ path }) => path))])]),

@@ -90,6 +90,10 @@ const requirements = z.strictObject({
     .array(z.strictObject({ field: z.string(), signal: z.string(), value: z.string(), path: z.string() }))
     .optional()
     .describe("the kubelet's thresholds for free disk space, each with the directory that it applies to"),
+  undecided: z
+    .array(z.enum(['firewall', 'selinux']))
+    .optional()
+    .describe('the unset vars; a host on which one of them would matter is refused'),
   managesFirewall: z.boolean().optional().describe('whether rules of another firewall get a note'),
   publicPorts: z.array(z.string()).optional().describe('additional open ports, if firewalld is set up'),
   ignorePreflightErrors: names.describe("kubeadm's checks that do not count"),

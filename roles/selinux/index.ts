@@ -1,12 +1,12 @@
 import { command, defineRole, line, sh } from '../../lib/index.ts';
 import { selinuxVars } from './vars.ts';
 
-/** Sets SELinux to permissive, now and at boot. Leaves it unchanged if `mode` is `enforcing`. */
+/** Sets SELinux to permissive, now and at boot. Leaves it unchanged with any other `mode`. */
 export const selinux = defineRole({
   name: 'selinux',
   vars: selinuxVars,
   async run({ facts, ensure, note }, { mode }) {
-    if (facts.selinux === 'absent') return;
+    if (facts.selinux === 'absent' || mode === 'unmanaged') return;
     if (mode === 'enforcing') {
       if (facts.selinux !== 'enforcing') note(`SELinux is ${facts.selinux} on this host, but mode is enforcing`);
       return;

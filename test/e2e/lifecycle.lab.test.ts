@@ -5,7 +5,8 @@ covers:
   [cluster/features/endpoint, cluster/features/upgrade, commands/init, entries, kube/control-plane, kube/drain,
    kube/endpoint, kube/etcd, kube/kubeadm, kube/network, kube/upgrade, playbooks/init.ts, playbooks/kubeconfig.ts,
    playbooks/reset.ts, playbooks/site.ts, playbooks/upgrade.ts, roles/calico, roles/chrony, roles/cni-plugins,
-   roles/containerd, roles/crictl, roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init,
+   roles/containerd, roles/crictl, roles/firewalld,
+   roles/hostname, roles/kube-images, roles/kube-packages, roles/kubeadm-init,
    roles/kubeadm-join, roles/kubeadm-package, roles/kubeadm-reset, roles/kubeadm-upgrade, roles/kubelet-upgrade,
    roles/local-haproxy, roles/node-drained, roles/package-repos, roles/preflight, roles/runc, roles/swap, roles/sysctl,
    roles/upgrade-preflight, scripts/build, starter/cluster]
@@ -65,6 +66,8 @@ describe('install', () => {
     const { stdout, stderr } = konverge('site');
     expect(stdout + stderr).toContain('npx konverge kubeconfig');
     expect(ssh(worker1, 'journalctl --no-pager -q -t sudo')).toMatch(/ops : .*USER=root/);
+    // The vars do not set firewall, and these hosts came with an active firewalld.
+    for (const name of [cp1, worker1]) expect(ssh(name, 'firewall-cmd --query-service=konverge')).toBe('yes');
     expectNoChanges('site');
   });
 

@@ -21,7 +21,8 @@ import { listDifferences, takeSnapshot } from './node-snapshot.ts';
  */
 
 const host = 'xn04';
-const base = { ...overridesWithHelm, verify: { stableSeconds: 0 } };
+// Without a value, firewall would keep the rules of a sample.
+const base = { ...overridesWithHelm, firewall: 'off', verify: { stableSeconds: 0 } };
 
 function trySite(vars: readonly (Vars | undefined)[], ...args: string[]): SiteRun {
   const inventory = useShape({ controlPlane: [host], vars: withVars(base, ...vars) });

@@ -145,11 +145,11 @@ it('--check predicts the repairs of damaged hosts, and site converges', () => {
   expect(changed(siteWithFirewall())).toEqual([]);
 });
 
-it('a Debian 12 worker replaces an el9 one, and the default firewall setting stops firewalld', () => {
+it('a Debian 12 worker replaces an el9 one, and firewall=off stops firewalld', () => {
   vi.stubEnv('KONVERGE_LAB_SYSTEMS', 'debian12');
   kubectl('delete node wn01');
   lab('reset', 'wn01');
-  expect(site().failures).toEqual([]);
+  expect(site('-e', 'firewall=off').failures).toEqual([]);
   const nodes = kubectl('get nodes --no-headers -o wide').split('\n');
   expect(nodes.filter((node) => / Ready .* Rocky Linux 9/.test(node))).toHaveLength(4);
   expect(nodes.filter((node) => /^wn01 +Ready .* Debian GNU/.test(node))).toHaveLength(1);

@@ -76,7 +76,7 @@ export const firewallRoleVars = ({ first, leaving }: ClusterMembers) => ({
     ...host.vars.firewalld,
     // The check of the vars has already noted ports that the mode ignores.
     extra: host.vars.firewall === 'rules' ? host.vars.firewalld.extra : [],
-    mode: host.vars.firewall,
+    mode: host.vars.firewall ?? ('unmanaged' as const),
     ports: [...listHostPorts(host, first)],
     nodeNetwork: host.vars.cluster.nodeNetwork,
     podSubnet: host.vars.cluster.podSubnet,
@@ -192,7 +192,8 @@ export const firewallFeature: Feature = {
     firewalld: {
       scope: allHosts,
       unused: ({ firewall }) =>
-        firewall === 'rules'
+        // An unset var can become `rules`.
+        (firewall ?? 'rules') === 'rules'
           ? undefined
           : note(`has no effect with firewall: ${firewall}`, 'remove it, or set firewall: rules'),
     },

@@ -33,7 +33,7 @@ export const hostRoleVars = ({ first }: ClusterMembers) => ({
     ...takeOverVars(host.vars),
     extra: [...getRequirements(host, first).packages, ...host.vars.packages.extra],
   }),
-  selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux }),
+  selinux: ({ vars }: ClusterHost) => ({ mode: vars.selinux ?? ('unmanaged' as const) }),
   sysctl: (host: ClusterHost) => ({
     ...buildKernelConfig(host, first),
     ...takeOverVars(host.vars),

@@ -3,7 +3,7 @@ import { getAtPath, withoutLeavingHosts } from '../../../lib/internal.ts';
 import { anywhere, type ClusterCheck, checkEach, type Feature } from '../../core/feature.ts';
 import { note } from '../../core/problems.ts';
 import { asNote, each, resolvableName } from '../../core/rules.ts';
-import { type ClusterHost, listControlPlanes, servesBundle } from '../../core/topology.ts';
+import { type ClusterHost, isOutsideCluster, listControlPlanes } from '../../core/topology.ts';
 import { checkHostAddresses, checkNetworks, checkUniqueAddresses, checkVip } from './addresses.ts';
 import { checkHostNames } from './names.ts';
 
@@ -42,14 +42,16 @@ const checkNodeGroups: ClusterCheck = (hosts) => {
   return problems;
 };
 
-const isIdle = (host: ClusterHost): boolean =>
-  !host.groups.some((group) => ['controlPlane', 'workers', 'etcd'].includes(group)) &&
-  !servesBundle(host) &&
-  host.state === undefined;
+const isIdle = (host: ClusterHost): boolean => isOutsideCluster(host) && host.state === undefined;
 
 const checkIdleHosts: ClusterCheck = (hosts) =>
-  checkEach(hosts.filter(isIdle), () => [
-    note('is prepared but does not join the cluster', 'add it to the group controlPlane or workers'),
+  checkEach(hosts.filter(isIdle), (vars) => [
+    vars.nonClusterHosts === 'configure'
+      ? note('is prepared but does not join the cluster', 'add it to the group controlPlane or workers')
+      : note(
+          'does not join the cluster, and is left alone unless it was prepared earlier or is its time server',
+          'add it to the group controlPlane or workers, or set nonClusterHosts',
+        ),
   ]);
 
 export const topologyFeature: Feature = {

@@ -27,7 +27,7 @@ function readFirewall(survey: Survey): readonly Found[] {
   const keptBy: readonly unknown[] = active.includes('ufw') ? ['unmanaged'] : ['unmanaged', 'rules'];
   const disabled = acceptable(
     active.includes('ufw') ? 'ufw' : 'firewall',
-    `${active.join(' and ')} is active, and would be disabled`,
+    `${active.join(' and ')} is active, and the vars do not keep it`,
     'set firewall: unmanaged',
   );
   return onlyIf(active.length > 0, [

@@ -24,6 +24,16 @@ test.each([true, false])('a disabled BuildKit loses a dropped proxy password; re
   expect(await run({})).toEqual({ changed: [], notes: [keptNote] });
 });
 
+test('stop ends an installed BuildKit once, and gives no note', async () => {
+  const box = await createRoleMachine();
+  const source = await serveRelease({ 'bin/buildkitd': shellStub(':'), 'bin/buildctl': shellStub(':') });
+  const stop = () => runRole(box, buildkit({ version: '0.12.5', enabled: false, stop: true, undoDropped: 'recorded' }));
+  expect(await stop()).toEqual({ changed: [], notes: [] });
+  await runRole(box, buildkit({ version: '0.12.5', source }));
+  expect(await stop()).toEqual({ changed: ['service buildkit.service'], notes: [] });
+  expect(await stop()).toEqual({ changed: [], notes: [] });
+});
+
 test('a disabled BuildKit loses the copies of an interrupted run', async () => {
   const box = await createRoleMachine();
   const copy = `${rollbackDir(unitName)}/entry/path/item`;

@@ -98,7 +98,7 @@ const hostBatch: Section = {
   },
 };
 
-const buildkitNote = 'buildkit.enabled is false';
+const buildkitNote = 'buildkit.enabled is not set';
 const buildkit = { stays: /^(?!password).*(?:buildkit|buildctl)/, with: { 'buildkit.enabled': true } };
 
 const clusterBatch: Section = {

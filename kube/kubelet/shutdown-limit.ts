@@ -3,7 +3,7 @@
 
 import { posix } from 'node:path';
 import { type Context, directory, file, type Probe, sh } from '../../lib/index.ts';
-import { named, rootFile, withQuery } from '../../lib/internal.ts';
+import { named, rootDirectory, rootFile, withQuery } from '../../lib/internal.ts';
 
 const kubeletDropIn = '99-kubelet.conf';
 const localFolder = '/etc/systemd/logind.conf.d';
@@ -70,5 +70,5 @@ export async function raiseShutdownLimit(
   const limit = await read(inhibitDelayProbe);
   if (limit === undefined || !mayOverride(limit) || !(limit.path === ownDropIn || isTooLow(limit, seconds))) return;
   const content = `# Managed by konverge, for the kubelet's graceful node shutdown.\n[Login]\nInhibitDelayMaxSec=${Math.ceil(seconds)}\n`;
-  await ensure(directory(localFolder), file(ownDropIn, { ...rootFile, content }));
+  await ensure(directory(localFolder, rootDirectory), file(ownDropIn, { ...rootFile, content }));
 }

@@ -16,6 +16,11 @@ const undoVersion =
 
 /** Each returns the vars as they were before a default changed, or undefined if they do not have that default. */
 const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
+  (vars) => {
+    const { buildkit } = vars;
+    if (!isPlainMap(buildkit)) return undefined;
+    return { firewall: 'off', selinux: 'permissive', ...vars, buildkit: { enabled: false, ...buildkit } };
+  },
   (vars) =>
     isSameData(vars['kernelModules'], ['overlay', 'br_netfilter', 'nf_conntrack'])
       ? { ...vars, kernelModules: [] }

@@ -63,7 +63,9 @@ async function rockyMirror(
     template('rocky.repo.ejs', { rocky, direct, crb: isEnabled(before, 'crb'), ...facts.os });
   // Other URLs are no reason to refuse, because the mirror is meant to replace them.
   const edited = [
-    ...(keptInBase.losesSettings === true ? [file(base, withKept(baseContent(''), keptInBase))] : []),
+    ...(keptInBase.losesSettings === true
+      ? [file(base, { ...rootFile, ...withKept(baseContent(''), keptInBase) })]
+      : []),
     ...(keptInExtras.losesSettings === true ? [extrasFile] : []),
   ];
 

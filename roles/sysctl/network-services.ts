@@ -3,7 +3,7 @@
 import { foreignRoutesKept } from '../../kube/network/devices.ts';
 import { kubeletConf } from '../../kube/paths.ts';
 import { type AnyResource, type Context, file, precondition, refused, service, sh } from '../../lib/index.ts';
-import { rootFile, serviceWithReload, withQuery } from '../../lib/internal.ts';
+import { named, rootFile, serviceWithReload, withQuery } from '../../lib/internal.ts';
 import type { SysctlEnvironment } from './overrides.ts';
 import { type SysctlVars, unmanagedDevicesFile } from './vars.ts';
 
@@ -12,8 +12,11 @@ export const noCloudSetup: AnyResource = precondition('conflicts', 'nm-cloud-set
   probe: withQuery(
     { kind: 'fixed', output: '' },
     {
-      script: sh`if [ -d /etc/NetworkManager/conf.d ] && [ ! -e ${kubeletConf} ] &&
+      script: named(
+        'cloud-setup',
+        sh`if [ -d /etc/NetworkManager/conf.d ] && [ ! -e ${kubeletConf} ] &&
   systemctl is-enabled nm-cloud-setup.service nm-cloud-setup.timer 2>/dev/null | grep -qx enabled; then echo enabled; fi`,
+      ),
       parse: (out: Buffer) => out.toString().trim() === 'enabled',
     },
   ),

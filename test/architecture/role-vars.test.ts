@@ -49,10 +49,20 @@ componentFiles: { kubelet: { resolv.conf: { content: 'nameserver 192.0.2.53', fl
   groups: { controlPlane: ['mn01'], workers: [] },
 };
 
+/** Settings that the above exclude. */
+const otherSettings = {
+  files: {
+    'all.yaml': `versions: { kubernetes: '1.34.3' }
+buildkit: { enabled: false }
+kubeadm: { kubelet: { shutdownGracePeriod: 60s } }
+`,
+  },
+};
+
 /** Collects the vars that site.ts passes to each role, over all test inventories. */
 async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
   const names = new Map<string, Set<string>>();
-  for (const inventory of [...Object.values(inventories), optionalSettings]) {
+  for (const inventory of [...Object.values(inventories), optionalSettings, otherSettings]) {
     const loaded = await loadFixture(inventory);
     const { group } = createCluster(loaded, ['etcd']);
     const all = { ...roleVars(group), calico: buildCalicoVars, networkManifest: buildNetworkManifestVars };

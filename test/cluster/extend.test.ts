@@ -24,8 +24,8 @@ test('the points of site are where the manual says', async () => {
     beforePreflight: [play('a', all, [])],
   }));
   expect(await listOrder(extended, ['preflight', chrony.role, 'etcd', 'containerd', 'verify'])).toBe(
-    // The step leftovers has the tag chrony too, and both steps check-downloads have the tag preflight.
-    'before-preflight preflight preflight preflight preflight chrony chrony before-kubernetes etcd containerd verify after-cluster',
+    // Both steps check-downloads have the tag preflight.
+    'before-preflight preflight preflight preflight preflight chrony before-kubernetes etcd containerd verify after-cluster',
   );
 });
 

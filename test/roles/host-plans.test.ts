@@ -236,7 +236,7 @@ describe('sysctl', () => {
       if (script.includes('/proc/sys || exit'))
         return `-r--r--r-- vm/swappiness\n-rw-r--r-- net/ipv4/ip_forward\n--\nvm/swappiness:60\nnet/ipv4/ip_forward:1\n--\n${absentFile}`;
       if (script.includes('/modules-load.d/')) return absentFile;
-      return answerBeforeChanges({ 'sysctl-environment': probeOutput })(name, script);
+      return answerBeforeChanges({ 'sysctl-environment': probeOutput, 'cloud-setup': '' })(name, script);
     };
     return fakeHosts({ hosts: inventory, answer }).run(role, 'mn01');
   };

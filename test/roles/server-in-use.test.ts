@@ -186,7 +186,7 @@ describe('buildkit', () => {
       'harbor.example': { insecure: true },
       'own.example:5000': { http: true },
     });
-    expect(plan.notes).toEqual([expect.stringContaining('does not use https://files.example/quay'), securityNote]);
+    expect(plan.notes).toEqual([securityNote, expect.stringContaining('does not use https://files.example/quay')]);
     expect(plannedContent(plan, 'buildkit.service')).toContain('"HTTPS_PROXY=http://proxy.example:3128"');
   });
 

@@ -49,7 +49,7 @@ const checkIdleHosts: ClusterCheck = (hosts) =>
     vars.nonClusterHosts === 'configure'
       ? note('is prepared but does not join the cluster', 'add it to the group controlPlane or workers')
       : note(
-          'does not join the cluster, and is left alone unless it was prepared earlier or is its time server',
+          'is left alone unless it was prepared earlier or is the time server, and does not join the cluster',
           'add it to the group controlPlane or workers, or set nonClusterHosts',
         ),
   ]);

@@ -194,6 +194,7 @@ async function derive(vars: string) {
     modules: builders.sysctl(host).modules,
     sysctls: builders.sysctl(host).settings,
     preflight: builders.preflight(host),
+    swap: builders.swap(host),
     upgrade: builders.upgradePreflight(host),
     kubeadm: builders.kubeadmJoin(host),
     firewall: builders.firewalld(host),

@@ -174,7 +174,7 @@ it.each([
   expect([worker?.firewall, obstacles]).toEqual(['unmanaged', []]);
   const { hosts } = (await discoverStub(cluster, { firewall })).inventory;
   const problems = await adoptionGuard([]).check({ hosts, read: cluster.read });
-  expect(problems.some(({ message }) => message.includes('would be disabled'))).toBe(isRefused);
+  expect(problems.some(({ message }) => message.includes('the vars do not keep it'))).toBe(isRefused);
 });
 
 describe('a new node', () => {

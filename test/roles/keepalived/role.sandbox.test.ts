@@ -150,7 +150,7 @@ describe('the real keepalived', () => {
     const text = (await host.get(path)) ?? '';
     expect(text).toContain('10.0.0.240/24 dev eth0');
     expect(text).toMatch(/state BACKUP\s+interface eth0\s+virtual_router_id 51\s+priority 99/);
-    expect(text).toMatch(/unicast_src_ip 10.0.0.22\s+unicast_peer \{\s+10.0.0.11\s+10.0.0.33\s+\}/);
+    expect(text).toMatch(/unicast_src_ip 10.0.0.22\s+check_unicast_src\s+unicast_peer \{\s+10.0.0.11\s+10.0.0.33\s+\}/);
     expect(text).toContain('auth_pass s3cret.1');
     const mode = await runOn('dash', sh`stat -c %a ${path}`, host.environment);
     expect(mode.stdout.toString()).toBe('600\n');

@@ -58,6 +58,20 @@ describe.each(shells)('hostname under %s', (shell) => {
       await host.sh(sh`rm ${path}`);
     }
   });
+
+  test('a block in /etc/hosts names such a cloud-init too, until the template has the block', async () => {
+    const host = await machine(shell, await sandbox());
+    const entries = { name: 'databases', content: '192.0.2.41 db1' };
+    await host.stub('cloud-init', ':');
+    await host.put('/etc/hosts', '');
+    await host.put('/etc/cloud/cloud.cfg', 'cloud_init_modules:\n - update_etc_hosts\n');
+    await host.put('/etc/cloud/templates/hosts.debian.tmpl', '');
+    expect(await host.notes(block('/etc/hosts', entries))).toEqual([]);
+    await host.put('/etc/cloud/cloud.cfg.d/10.cfg', 'manage_etc_hosts: true\n');
+    expect(await host.notes(block('/etc/hosts', entries))).toEqual([expect.stringContaining('without this block')]);
+    await host.ensure(block('/etc/cloud/templates/hosts.debian.tmpl', entries));
+    expect(await host.notes(block('/etc/hosts', entries))).toEqual([]);
+  });
 });
 
 test('hostname names a name that does not resolve, unless the run adds it', async () => {
@@ -100,18 +114,4 @@ test.each(['K8s', 'a_b', '-a', 'a-', '', 'a..b', 'x'.repeat(65), 'x'.repeat(64)]
 });
 test.each(['a', 'mn01', 'mn-01.example.org', 'x'.repeat(63)])('hostname accepts %s', (name) => {
   expect(hostname(name).id).toBe(name);
-
-  test('a block in /etc/hosts names such a cloud-init too, until the template has the block', async () => {
-    const host = await machine(shell, await sandbox());
-    const entries = { name: 'databases', content: '192.0.2.41 db1' };
-    await host.stub('cloud-init', ':');
-    await host.put('/etc/hosts', '');
-    await host.put('/etc/cloud/cloud.cfg', 'cloud_init_modules:\n - update_etc_hosts\n');
-    await host.put('/etc/cloud/templates/hosts.debian.tmpl', '');
-    expect(await host.notes(block('/etc/hosts', entries))).toEqual([]);
-    await host.put('/etc/cloud/cloud.cfg.d/10.cfg', 'manage_etc_hosts: true\n');
-    expect(await host.notes(block('/etc/hosts', entries))).toEqual([expect.stringContaining('without this block')]);
-    await host.ensure(block('/etc/cloud/templates/hosts.debian.tmpl', entries));
-    expect(await host.notes(block('/etc/hosts', entries))).toEqual([]);
-  });
 });

@@ -133,6 +133,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       node: false
       repository: unset
       requirements.modules: []
+      requirements.sysctls: unset
       requirements.etcdDataDir: /data/etcd
       requirements.stackedEtcd: false
       requirements.eviction: unset
@@ -235,10 +236,12 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       repository.deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
       repository.deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
       repository.deb.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/deb/Release.key, http://m.test/k8s/v1.39/deb/Release.key, http://m.test/k8s/v1.40/deb/Release.key, http://m.test/k8s/v1.41/deb/Release.key, http://m.test/k8s/v1.42/deb/Release.key, http://m.test/k8s/v1.43/deb/Release.key ]
+      repository.deb.trustsMirror: true
       repository.rpm.baseurl: http://m.test/k8s/v1.29/rpm/
       repository.rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
       repository.rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
       repository.rpm.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.39/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.40/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.41/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.42/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.43/rpm/repodata/repomd.xml.key ]
+      repository.rpm.trustsMirror: true
       requirements.calico: unset
       requirements.tunnelModule: unset
     kubeadm-files, kube-images, control-plane-repair, static-pods, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config, verify
@@ -277,10 +280,12 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
       deb.key.url: http://m.test/k8s/v1.29/deb/Release.key
       deb.key.fallbackUrl: http://m.test/k8s/v1.37/deb/Release.key
       deb.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/deb/Release.key, http://m.test/k8s/v1.39/deb/Release.key, http://m.test/k8s/v1.40/deb/Release.key, http://m.test/k8s/v1.41/deb/Release.key, http://m.test/k8s/v1.42/deb/Release.key, http://m.test/k8s/v1.43/deb/Release.key ]
+      deb.trustsMirror: true
       rpm.baseurl: http://m.test/k8s/v1.29/rpm/
       rpm.key.url: http://m.test/k8s/v1.29/rpm/repodata/repomd.xml.key
       rpm.key.fallbackUrl: http://m.test/k8s/v1.37/rpm/repodata/repomd.xml.key
       rpm.key.extraFallbackUrls: [ http://m.test/k8s/v1.38/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.39/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.40/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.41/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.42/rpm/repodata/repomd.xml.key, http://m.test/k8s/v1.43/rpm/repodata/repomd.xml.key ]
+      rpm.trustsMirror: true
     cni-plugins
       source.amd64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-amd64-v1.4.0.tgz ]
       source.arm64.urls: [ http://m.test/github/containernetworking/plugins/releases/download/v1.4.0/cni-plugins-linux-arm64-v1.4.0.tgz ]
@@ -315,6 +320,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
+      requirements.undecided: [ selinux ]
       requirements.publicPorts: []
     calico-preflight, calico, network-ready
       not run
@@ -331,6 +337,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
+      requirements.undecided: [ selinux ]
       requirements.publicPorts: []
     release-notes
       notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]

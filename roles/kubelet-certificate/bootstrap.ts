@@ -1,9 +1,11 @@
 import { stringify } from 'yaml';
 import { checkKubeletHealth } from '../../kube/api/kubectl.ts';
 import { readExpiry } from '../../kube/certificates/pem.ts';
+import { defineRewrite } from '../../kube/host/edit-files.ts';
 import { bootstrapConf, caFile, kubeletClientFile, kubeletConf } from '../../kube/paths.ts';
 import {
   type Change,
+  command,
   type Probe,
   type Resource,
   reveal,
@@ -19,22 +21,37 @@ export interface KubeletClient {
   readonly now: Date;
   /** The expiry date, or undefined if the certificate is missing or unreadable. */
   readonly expires: Date | undefined;
-  /** Whether kubelet.conf refers to the rotated certificate file instead of embedding a copy that is never renewed. */
-  readonly usesRotatedFile: boolean;
+  /** Whether kubelet.conf has a certificate that is never renewed, instead of the path of the rotated one. */
+  readonly embedsCertificate: boolean;
 }
+
+const embedsCertificate = sh`grep -qs 'client-certificate-data: ' ${kubeletConf}`;
+
+const referToRotatedFile = sh`${defineRewrite}
+rewrite ${kubeletConf} sed -e ${`s|client-certificate-data: .*|client-certificate: ${kubeletClientFile}|`} -e ${`s|client-key-data: .*|client-key: ${kubeletClientFile}|`} ${kubeletConf}`;
+
+/**
+ * The running kubelet already uses the rotated certificate, so it needs no restart. It reads kubelet.conf only when it
+ * starts, and would then fail on an expired copy.
+ */
+export const rotatedCertificateInUse: Resource<unknown> = command(kubeletConf, {
+  what: `replace the embedded certificate with ${kubeletClientFile}`,
+  unless: sh`! ${embedsCertificate}`,
+  run: referToRotatedFile,
+});
 
 /** Reads the kubelet's client certificate, but not the key in the same file. */
 export const kubeletClientProbe: Probe<KubeletClient> = sections(
   'kubelet-client',
   {
     now: sh`date +%s`,
-    rotated: sh`grep -q ${`client-certificate: ${kubeletClientFile}`} ${kubeletConf} 2>/dev/null && echo yes`,
+    embedded: sh`! ${embedsCertificate} || echo yes`,
     certificate: sh`sed -n '/BEGIN CERTIFICATE/,/END CERTIFICATE/p' ${kubeletClientFile} 2>/dev/null || :`,
   },
   (output) => ({
     now: new Date(Number(output('now')) * 1000),
     expires: readExpiry(output('certificate')),
-    usesRotatedFile: output('rotated') !== '',
+    embedsCertificate: output('embedded') !== '',
   }),
 );
 
@@ -136,7 +153,6 @@ openssl req -new -sha256 -config "$d/request" -key "$d/key" -out "$d/csr" &&
 current=${kubeletClientFile}
 new=\${current%current.pem}$(date -u +%Y-%m-%d-%H-%M-%S).pem
 mkdir -p "\${current%/*}" && cat "$d/crt" "$d/key" >"$new" && ln -sfn "$new" "$current.new" && mv -fT "$current.new" "$current" || exit 1
-sed -e "s|client-certificate-data: .*|client-certificate: $current|" -e "s|client-key-data: .*|client-key: $current|" \
-  ${kubeletConf} >${`${kubeletConf}.konverge`} && mv -f ${`${kubeletConf}.konverge`} ${kubeletConf} || exit 1
+${referToRotatedFile} || exit 1
 systemctl restart kubelet || exit 1
 ${awaitKubelet(checkKubeletHealth, 180)}`;

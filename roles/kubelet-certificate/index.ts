@@ -9,6 +9,7 @@ import {
   kubeletBootstrapped,
   kubeletClientProbe,
   locallySignedCertificate,
+  rotatedCertificateInUse,
 } from './bootstrap.ts';
 
 const kubeletCertificateVars = z.strictObject({
@@ -32,14 +33,10 @@ export const kubeletCertificate = defineRole({
 });
 
 async function renewCertificate(context: Context, vars: KubeletCertificateVars): Promise<void> {
-  const { host, read, ensure, note } = context;
+  const { host, read, ensure } = context;
   const client = await read(kubeletClientProbe);
   if (!isLockedOut(client)) {
-    if (!client.usesRotatedFile) {
-      note(
-        'kubelet.conf embeds a certificate that is never rotated: set client-certificate and client-key to /var/lib/kubelet/pki/kubelet-client-current.pem',
-      );
-    }
+    if (client.embedsCertificate) await ensure(rotatedCertificateInUse);
     return;
   }
   if (await read(hasCaKeyProbe)) {

@@ -3,7 +3,7 @@ import { readFile, readlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
-import { locallySignedCertificate } from '../../../roles/kubelet-certificate/bootstrap.ts';
+import { locallySignedCertificate, rotatedCertificateInUse } from '../../../roles/kubelet-certificate/bootstrap.ts';
 import { localWriter, noPriorChanges, runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
 
@@ -28,7 +28,7 @@ test.each(shells)('signs a new kubelet certificate with the local CA, in %s', as
   );
   const renewed = await state();
   expect(resource.diff(renewed, noPriorChanges)).toEqual([]);
-  expect(renewed.usesRotatedFile).toBe(true);
+  expect(renewed.embedsCertificate).toBe(false);
   const current = join(root, 'var/lib/kubelet/pki/kubelet-client-current.pem');
   expect(await readlink(current)).toMatch(/kubelet-client-\d{4}(-\d\d){5}\.pem$/);
   const pem = await readFile(current, 'utf8');
@@ -41,4 +41,25 @@ test.each(shells)('signs a new kubelet certificate with the local CA, in %s', as
   ]);
   expect(certificate.checkPrivateKey(createPrivateKey(pem))).toBe(true);
   expect(await readFile(join(root, 'calls'), 'utf8')).toBe('restart kubelet\n');
+});
+
+test.each(shells)('points kubelet.conf to the rotated certificate, in %s', async (shell) => {
+  const root = await createFileTree({ 'etc/kubernetes/kubelet.conf': conf });
+  const resource = rotatedCertificateInUse;
+  const state = async () =>
+    resource.probe.parse((await runOn(shell, rebaseScript(root, resource.probe.script))).stdout);
+  expect(resource.diff(await state(), noPriorChanges)).toHaveLength(1);
+
+  const writer = localWriter(shell);
+  await resource.apply(
+    { ...writer, run: (script, options) => writer.run(rebaseScript(root, script), options) },
+    await state(),
+    noPriorChanges,
+  );
+
+  const current = join(root, 'var/lib/kubelet/pki/kubelet-client-current.pem');
+  expect(await readFile(join(root, 'etc/kubernetes/kubelet.conf'), 'utf8')).toBe(
+    `users:\n- user:\n    client-certificate: ${current}\n    client-key: ${current}\n`,
+  );
+  expect(resource.diff(await state(), noPriorChanges)).toEqual([]);
 });

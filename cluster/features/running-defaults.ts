@@ -4,11 +4,18 @@ import type { DecidedVars, GuardContext, HostDefaults, VarsPatch } from '../../l
 import type { HostState, ObservedHost, RunningDefault } from '../core/running-defaults.ts';
 import { type ClusterHost, isClusterHost } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
+import { shutdownDelayDefault } from './certificates/shutdown-delay.ts';
 import { protectionsDefault } from './host/protections.ts';
+import { hubbleRenewalDefault } from './network/plugins/hubble-renewal.ts';
 import { type Observation, observationProbe } from './observation.ts';
 import { outsideHostsDefault } from './topology/outside-hosts.ts';
 
-const runningDefaults: readonly RunningDefault<unknown>[] = [protectionsDefault, outsideHostsDefault];
+const runningDefaults: readonly RunningDefault<unknown>[] = [
+  protectionsDefault,
+  outsideHostsDefault,
+  shutdownDelayDefault,
+  hubbleRenewalDefault,
+];
 
 /** What a host has. */
 export interface HostObservation {

@@ -1,5 +1,6 @@
 // How the hosts of Kubespray differ from those of plain kubeadm. All paths are its defaults.
 
+import { kubesprayRenewalTimer } from '../../kube/certificates/timer.ts';
 import { parseCertificate } from '../../kube/etcd/external/certificate.ts';
 import { certificateDays } from '../../kube/etcd/external/vars.ts';
 import { type Found, onlyIf, required, suggested, unmanaged } from './findings.ts';
@@ -14,7 +15,7 @@ export const kubespray = {
   /** The static pods that serve the API at localhost on workers. */
   proxies: ['/etc/kubernetes/manifests/nginx-proxy.yml', '/etc/kubernetes/manifests/haproxy.yml'],
   etcdEnv: '/etc/etcd.env',
-  renewalTimer: '/etc/systemd/system/timers.target.wants/k8s-certs-renew.timer',
+  renewalTimer: kubesprayRenewalTimer,
   /** containerd's default OCI specification, with a limit of open files. */
   runtimeSpec: '/etc/containerd/cri-base.json',
 } as const;

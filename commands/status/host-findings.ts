@@ -1,5 +1,6 @@
 import { createFinding, type Finding, withHost } from '../../cluster/core/status.ts';
-import { type ClusterHost, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
+import { type ClusterHost, isControlPlane, isEtcdMember, isNode } from '../../cluster/core/topology.ts';
+import { getRenewalSchedule } from '../../cluster/features/certificates/schedule.ts';
 import { expiryFindings, renewalFindings } from '../../cluster/features/certificates/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
 import { getRequiredSysctls } from '../../cluster/features/host/requirements.ts';
@@ -21,11 +22,12 @@ const criticalClockMs = 1_000;
 export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
   const status = getHostStatus(snapshot, host.name);
   if (status === undefined) return [];
+  const schedule = getRenewalSchedule(host, snapshot.hosts.find(isControlPlane));
   return [
     ...(isNode(host) ? nodeFindings(status, host) : []),
     ...clockFindings(status, host.vars.status.clockMs),
     ...expiryFindings(status.certificates, host, snapshot.at),
-    ...renewalFindings(status.renewal, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
+    ...renewalFindings({ ...status, schedule }, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
     ...repositoryKeyFindings(status.repositoryKey, snapshot.at),
     ...sysctlFindings(status, host),
     ...memberFindings(status, host),

@@ -22,6 +22,7 @@ import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '.
 import { type ApiServer, apiProbe } from '../../kube/api/kubectl.ts';
 import { printNodes } from '../../kube/api/nodes.ts';
 import { type NodePki, pkiProbe } from '../../kube/certificates/pki.ts';
+import { type TimerObstacle, timerObstaclesProbe } from '../../kube/certificates/timer-obstacle.ts';
 import { controlPlaneComponents } from '../../kube/control-plane/static-pod.ts';
 import {
   type HostObservation,
@@ -68,6 +69,7 @@ export type ProbedHost = HostStatus &
   HostObservation & {
     readonly certificates: readonly Expiry[];
     readonly pki?: NodePki | undefined;
+    readonly timerObstacles?: readonly TimerObstacle[] | undefined;
     /** Whether the etcd member has a database that `backup` may save. It is read only if etcd has a fault. */
     readonly hasDatabase?: boolean;
   };
@@ -188,18 +190,21 @@ async function probeHost(context: ReadContext<ClusterVars>, host: ClusterHost): 
     api: isControlPlane(host) ? `https://${host.address}:${host.vars.cluster.apiPort}` : undefined,
     livenessPort: getBalancer(host) && host.vars.haproxy.livenessPort,
   };
-  const [status, observation, certificates, pki] = await Promise.all([
+  const [status, observation, certificates, pki, timerObstacles] = await Promise.all([
     context.read(host.name, hostStatusProbe(options)),
     context.read(host.name, hostObservationProbe(getObservationOptions(host))),
     context.read(host.name, certificateExpiryProbe),
     isNode(host)
       ? context.read(host.name, pkiProbe(isControlPlane(host) ? host.vars.cluster.etcd : 'worker'))
       : undefined,
+    isControlPlane(host) && host.vars.certificates.schedule === undefined
+      ? context.read(host.name, timerObstaclesProbe)
+      : undefined,
   ]);
   const hasDatabase =
     observation.faults.some(({ program }) => program === 'etcd') &&
     (await context.read(host.name, databaseProbe(usesExternalEtcd(host)))) !== '';
-  return { ...status, ...observation, certificates, pki, hasDatabase };
+  return { ...status, ...observation, certificates, pki, timerObstacles, hasDatabase };
 }
 
 const balancerPrograms = { 'virtual-ip': ['haproxy', 'keepalived'], 'node-local': ['konverge-haproxy'] } as const;

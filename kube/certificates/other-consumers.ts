@@ -20,9 +20,11 @@ const listCredentials = ({ mounts }: OtherStaticPod): readonly string[] =>
     ? credentialPaths
     : mounts.filter((mount) => credentialPaths.some((path) => isWithin(mount, path)));
 
+export const mountsCredentials = (pod: OtherStaticPod): boolean => listCredentials(pod).length > 0;
+
 /** Lists the other static pods of the host that mount credentials. */
 export const readOtherConsumers = async ({ read }: Pick<HostHandle, 'read'>): Promise<readonly OtherStaticPod[]> =>
-  (await read(otherStaticPodsProbe)).filter((pod) => listCredentials(pod).length > 0);
+  (await read(otherStaticPodsProbe)).filter(mountsCredentials);
 
 interface PodState {
   /** The IDs of the running containers that are older than the credentials. Undefined if crictl cannot list them. */

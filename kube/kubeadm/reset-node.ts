@@ -1,7 +1,7 @@
 import { type AnyResource, absent, type HostHandle } from '../../lib/index.ts';
 import { roleRecordsDir } from '../../lib/internal.ts';
 import { backupTimerAbsent } from '../backup/timer.ts';
-import { renewalTimerAbsent } from '../certificates/timer.ts';
+import { approverTimerAbsent, renewalTimerAbsent } from '../certificates/timer.ts';
 import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
 import { vipServicesAbsent } from '../endpoint/haproxy.ts';
 import { localHaproxyAbsent } from '../endpoint/local-haproxy.ts';
@@ -46,6 +46,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
 
   await handle.ensure(
     ...renewalTimerAbsent(),
+    role === 'control-plane' && approverTimerAbsent(),
     role === 'control-plane' && backupTimerAbsent(),
     ...(await balancersStopped(handle, settings, role)),
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),

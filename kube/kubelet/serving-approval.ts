@@ -16,7 +16,7 @@ export const servesClusterCertificate = (address: Script): Script =>
 const defineApproval = shellFile(new URL('./serving-approval.sh', import.meta.url));
 
 /** Defines the functions of serving-approval.sh, and those that they call. */
-const defineHelpers = (api: ApiServer): Script => sh`${defineKubectl(api)}
+export const defineHelpers = (api: ApiServer): Script => sh`${defineKubectl(api)}
 has_signed_certificate() { ${servesClusterCertificate(sh`"$1"`)}; }
 ${defineApproval()}`;
 

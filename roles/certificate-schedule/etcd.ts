@@ -70,14 +70,22 @@ function renewThroughEtcd(client: ExternalEtcd, renewal: EtcdRenewal): Script {
 )`;
 }
 
+const listIdentities = ({ host, isMember, client }: EtcdRenewal): readonly Identity[] => [
+  ...(isMember ? [memberIdentity(host)] : []),
+  ...(client === undefined ? [] : [clientIdentity(client)]),
+];
+
+/** Exits 0 if `renew_etcd` has nothing to do. */
+export const hasCurrentCertificates = (renewal: EtcdRenewal): Script =>
+  lines(...listIdentities(renewal).map((identity) => sh`${isCurrent(identity, renewal)} || exit 1`), sh`exit 0`);
+
 /** Defines `renew_etcd`, which returns 75 if it must be called again. */
 export function defineRenewEtcd(renewal: EtcdRenewal): Script {
-  const { host, isMember, client } = renewal;
-  const identities = [memberIdentity(host), ...(client === undefined ? [] : [clientIdentity(client)])];
+  const { isMember, client } = renewal;
   const steps = isMember
     ? [
         sh`[ -e ${memberMarker} ] || { echo 'konverge does not manage etcd on this host, and leaves its certificates alone'; return 0; }`,
-        ...identities.map((identity) => sh`${renewLocally(identity, renewal)} || return 1`),
+        ...listIdentities(renewal).map((identity) => sh`${renewLocally(identity, renewal)} || return 1`),
       ]
     : [client === undefined ? sh`:` : renewThroughEtcd(client, renewal)];
   return sh`renew_etcd() {

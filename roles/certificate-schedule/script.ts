@@ -1,27 +1,18 @@
-import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { appendChain } from '../../kube/certificates/authorities.ts';
-import {
-  type CertificateLayout,
-  type Consumer,
-  listCertificates,
-  listConsumers,
-} from '../../kube/certificates/catalog.ts';
-import { annotation } from '../../kube/certificates/restart.ts';
+import { type Consumer, listCertificates, listConsumers } from '../../kube/certificates/catalog.ts';
 import { copyAdminConf, hasAdminConf } from '../../kube/certificates/user-kubeconfig.ts';
-import {
-  controlPlaneComponents,
-  printStaticPodPid,
-  staticPodManifestPath,
-} from '../../kube/control-plane/static-pod.ts';
-import { replaceStaticPod, staticPodHealthCheck } from '../../kube/control-plane/static-pod-lifecycle.ts';
-import { defineStackedEtcdctl } from '../../kube/etcd/etcdctl.ts';
+import { printStaticPodPid, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { rotationMarker } from '../../kube/paths.ts';
-import { lines, type Script, scaledTimeout, sh } from '../../lib/index.ts';
-import { defineRenewEtcd, type EtcdRenewal } from './etcd.ts';
+import { lines, type Script, sh } from '../../lib/index.ts';
+import { defineRenewEtcd, type EtcdRenewal, hasCurrentCertificates } from './etcd.ts';
+import { defineRestart, type RestartInput } from './restart.ts';
 
-interface RenewalInput extends CertificateLayout {
-  readonly api: ApiServer & { readonly name: string };
+interface RenewalInput extends RestartInput {
+  /** Certificates with fewer days left are due. */
   readonly days: number;
+  /** Set for the default timer, which does nothing unless a certificate is due. It is their lifetime in days. */
+  readonly lateLifetime: number | undefined;
   readonly users: readonly string[];
   /** Set if konverge manages an external etcd. */
   readonly etcdRenewal?: EtcdRenewal | undefined;
@@ -29,10 +20,10 @@ interface RenewalInput extends CertificateLayout {
 
 /** The file that a run of konverge locks on each host. */
 const hostLock = '/run/konverge.lock';
-const lease = 'konverge-certificates';
-/** Longer than the restart of four components with their rollback. */
-const leaseSeconds = 3600;
+/** Exists from a renewal until the restart that follows it. A boot restarts the components too. */
+const renewedMarker = '/run/konverge-certificates.renewed';
 const waitSeconds = 1800;
+const secondsPerDay = 86_400;
 
 /** Defines `locked COMMAND`, which returns 75 while konverge runs on this host. */
 const defineLocked = sh`locked() (
@@ -46,11 +37,16 @@ const defineLocked = sh`locked() (
 const defineRenew = (input: RenewalInput): Script => sh`part() {
   case $1 in *.conf) sed -n "s/^ *client-$2-data: *//p" "$1" | base64 -d ;; *) cat "\${1%.crt}.$3" ;; esac
 }
+expires_soon() {
+  part "$1" certificate crt | openssl x509 -noout -checkend ${input.days * secondsPerDay} 2>/dev/null | grep -q 'will expire'
+}
+has_its_key() {
+  key=$(part "$1" key key | openssl pkey -pubout) && [ "$key" = "$(part "$1" certificate crt | openssl x509 -noout -pubkey)" ]
+}
 renew_if_due() {
   [ -f "$2" ] || return 0
-  part "$2" certificate crt | openssl x509 -noout -checkend ${input.days * 86_400} >/dev/null &&
-    [ "$(part "$2" certificate crt | openssl x509 -noout -pubkey)" = "$(part "$2" key key | openssl pkey -pubout)" ] &&
-    return 0
+  ! expires_soon "$2" && has_its_key "$2" && return 0
+  : >${renewedMarker}
   kubeadm certs renew "$1" </dev/null
 }
 renew() {
@@ -61,76 +57,30 @@ ${lines(
 )}
 }`;
 
-/** Defines `take_lease`, which succeeds on one control-plane node at a time. */
-const defineLease = (name: string): Script => sh`take_lease() {
-  spec=$(printf '"spec":{"holderIdentity":"%s","acquireTime":"%s"}' ${name} "$(date -u +%FT%T.000000Z)")
-  printf '{"apiVersion":"coordination.k8s.io/v1","kind":"Lease","metadata":{"name":"%s"},%s}' ${lease} "$spec" |
-    k -n kube-system create -f - >/dev/null 2>&1 && return 0
-  held=$(k -n kube-system get lease ${lease} -o 'jsonpath={.spec.holderIdentity} {.spec.acquireTime} {.metadata.resourceVersion}') || return 1
-  set -- $held
-  [ $# = 3 ] && since=$(date -d "$2" +%s) || return 1
-  age=$(($(date +%s) - since))
-  [ "$1" = ${name} ] || [ "$age" -gt ${leaseSeconds} ] || { echo "$1 is restarting its components"; return 1; }
-  k -n kube-system patch lease ${lease} --type merge -p "{\"metadata\":{\"resourceVersion\":\"$3\"},$spec}" >/dev/null
+/** With nothing to do, the default timer does not take the lock, so it neither delays a run of konverge nor fails during one. */
+function renewFiles(input: RenewalInput): Script {
+  if (input.lateLifetime === undefined) return sh`retry renew`;
+  return sh`due=
+for path in ${listCertificates(input).map(({ path }) => path)}; do
+  if [ -f "$path" ] && expires_soon "$path"; then due=yes; fi
+done
+if [ -n "$due" ] || [ -e ${renewedMarker} ]; then retry renew; fi`;
 }
-release_lease() { k -n kube-system delete lease ${lease} --ignore-not-found >/dev/null; }`;
 
-const readyPods =
-  'jsonpath={range .items[*]}{.metadata.name}={.status.conditions[?(@.type=="Ready")].status}{"\\n"}{end}';
-
-const defineHealthy = ({ etcd }: RenewalInput): Script => sh`is_healthy() {
-  k get --raw /readyz >/dev/null || return 1
-  pods=$(k -n kube-system get pods -l ${`component in (etcd,${controlPlaneComponents.join(',')})`} -o ${readyPods}) || return 1
-  ! printf '%s\n' "$pods" | sed -n '/=True$/!s/=.*/ is not Ready/p' | grep . || return 1
-  ${etcd.external === undefined ? sh`e endpoint health --cluster >/dev/null 2>&1 || { echo 'etcd is not healthy'; return 1; }` : sh`:`}
-}`;
-
-/** Succeeds if the component is down, or started before one of its certificates was written. */
-const isOutdated = ({ name, paths }: Consumer): Script => sh`(
-  pid=$(${printStaticPodPid(name)}) && age=$(ps -o etimes= -p "$pid") || exit 0
+/**
+ * Succeeds if the component started before one of its certificates was written. With a schedule, or after a renewal by
+ * this program, it also succeeds if the component is down. Otherwise a newer file counts only once the component has run
+ * so long that the certificate which it has loaded must be due.
+ */
+function isOutdated({ name, paths }: Consumer, { days, lateLifetime }: RenewalInput): Script {
+  const isRenewed = lateLifetime === undefined ? sh`true` : sh`[ -e ${renewedMarker} ]`;
+  return sh`(
+  pid=$(${printStaticPodPid(name)}) && age=$(ps -o etimes= -p "$pid") || { ${isRenewed}; exit; }
+  ${lateLifetime === undefined ? sh`` : sh`${isRenewed} || [ $((age)) -gt ${(lateLifetime - days) * secondsPerDay} ] || exit 1`}
   newest=$(stat -c %Y ${paths} | sort -n | tail -n 1)
   [ $((age + newest)) -gt "$(date +%s)" ]
 )`;
-
-/** An awk program that sets the annotation of a static pod, as `withAnnotation` does. */
-export const annotateProgram = sh`
-/^[a-z]/ { in_metadata = /^metadata:/ }
-NR == FNR { if (in_metadata && /^  annotations:$/) has_section = 1; next }
-in_metadata && $1 == key ":" { next }
-{ print }
-in_metadata && (has_section ? /^  annotations:$/ : /^metadata:/) {
-  if (!has_section) print "  annotations:"
-  print "    " key ": \"" value "\""
-}`;
-
-function restartIfOutdated(consumer: Consumer, { api }: RenewalInput): Script {
-  const path = staticPodManifestPath(consumer.name);
-  return sh`if ${isOutdated(consumer)}; then
-  echo restarting ${consumer.name}
-  manifest=$(awk -v key=${annotation} -v value="$(date -u +%FT%TZ)" ${annotateProgram.text} ${path} ${path}) || return 1
-  printf '%s\n' "$manifest" | ( ${replaceStaticPod(consumer.name, staticPodHealthCheck(consumer.name, api))}
-  ) && await_health || return 1
-fi`;
 }
-
-const defineRestart = (input: RenewalInput): Script => sh`await_health() {
-  n=0
-  until problem=$(${defineStackedEtcdctl(input.api)}
-    is_healthy 2>&1); do
-    n=$((n + 1)); [ $n -lt ${scaledTimeout(90)} ] || { echo "the control plane did not recover: $problem" >&2; return 1; }
-    sleep 2
-  done
-}
-restart_outdated() {
-${lines(...listConsumers(input).map((consumer) => restartIfOutdated(consumer, input)))}
-}
-restart_in_turn() {
-  take_lease || return 75
-  if (${defineStackedEtcdctl(input.api)}
-    is_healthy); then restart_outdated; code=$?; else code=75; fi
-  release_lease
-  return $code
-}`;
 
 /** Defines `retry COMMAND`, which repeats the command while it returns 75, and exits if it fails. */
 const defineRetry = sh`retry() {
@@ -143,10 +93,8 @@ const defineRetry = sh`retry() {
   done
 }`;
 
-/** Sets `$etcd_code`. A failure must not keep the components from loading their other certificates. */
 const renewEtcd = (renewal: EtcdRenewal): Script => sh`${defineRenewEtcd(renewal)}
-(retry renew_etcd)
-etcd_code=$?`;
+( ${hasCurrentCertificates(renewal)} ) 2>/dev/null || (retry renew_etcd)`;
 
 /**
  * The program that the timer runs. It renews the files first, because that is safe in any state of the cluster. The
@@ -155,10 +103,12 @@ etcd_code=$?`;
 export function renewalScript(input: RenewalInput): Script {
   const { etcdRenewal } = input;
   const steps = [
-    sh`retry renew`,
-    ...(etcdRenewal === undefined ? [] : [renewEtcd(etcdRenewal)]),
-    ...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer)} || outdated=yes`),
+    renewFiles(input),
+    // A failure must not keep the components from loading their other certificates.
+    ...(etcdRenewal === undefined ? [] : [renewEtcd(etcdRenewal), sh`etcd_code=$?`]),
+    ...listConsumers(input).map((consumer) => sh`! ${isOutdated(consumer, input)} || outdated=yes`),
     sh`[ -z "\${outdated-}" ] || retry restart_in_turn`,
+    sh`rm -f ${renewedMarker}`,
     ...(etcdRenewal === undefined ? [] : [sh`exit $etcd_code`]),
   ];
   return sh`#!/bin/sh
@@ -167,8 +117,6 @@ export function renewalScript(input: RenewalInput): Script {
 ${defineKubectl(input.api)}
 ${defineLocked}
 ${defineRenew(input)}
-${defineLease(input.api.name)}
-${defineHealthy(input)}
 ${defineRestart(input)}
 ${defineRetry}
 ${lines(...steps)}
@@ -180,6 +128,5 @@ export const memberRenewalScript = (renewal: EtcdRenewal): Script => sh`#!/bin/s
 # Managed by konverge. Local changes are overwritten.
 ${defineLocked}
 ${defineRetry}
-${defineRenewEtcd(renewal)}
-retry renew_etcd
+${renewEtcd(renewal)}
 `;

@@ -31,7 +31,7 @@ const optionalSettings = {
 versions: { kubernetes: '1.34.3' }
 network: { plugin: cilium, kubeProxy: false }
 coredns: { upstreams: [192.0.2.53], resources: { limits: { memory: 300Mi } }, onePerNode: true }
-kubeadm: { repairDrift: true, pods: { apiServer: { env: { GOGC: '50' } } } }
+kubeadm: { repairDrift: true, kubelet: { serverTLSBootstrap: true }, pods: { apiServer: { env: { GOGC: '50' } } } }
 certificates: { validityDays: 730, caValidityDays: 7300, authorities: {} }
 drain: { workloadSeconds: 60, useMaxUnavailable: true, pauseSeconds: 5, ignoreAdmissionErrors: true }
 firewall: rules

@@ -153,7 +153,7 @@ test('the timer renews for a new lifetime, restarts each component once, and app
 test('renew shortens the certificates, and site removes the timer', () => {
   run(latest({}), 'renew');
   expect(daysLeft('apiserver')).toBe(90);
-  run(latest({}), 'site', '--tags', 'certificate-schedule');
+  run(latest({ certificates: { validityDays: 90, schedule: 'never' } }), 'site', '--tags', 'certificate-schedule');
   expect(ssh(host, 'ls /etc/systemd/system /usr/local/sbin')).not.toContain('konverge-certificates');
 });
 

@@ -1,6 +1,7 @@
 import { defaultCaDays, defaultCertificateDays } from '../../../kube/kubeadm/settings.ts';
+import type { NodeIdentity } from '../../../kube/kubelet/serving-requests.ts';
 import type { Problem } from '../../../lib/index.ts';
-import { formatCount, isAtLeast } from '../../../lib/internal.ts';
+import { formatCount, isAtLeast, omitUndefined } from '../../../lib/internal.ts';
 import {
   clusterWide,
   controlPlanes,
@@ -21,10 +22,12 @@ import {
   usesExternalEtcd,
 } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
-import { buildEndpointVars } from '../endpoint/modes.ts';
+import { buildEndpointVars, buildModeVars } from '../endpoint/modes.ts';
 import type { KubeadmBuilder } from '../kubeadm/index.ts';
+import { describeServingNode, usesServerTlsBootstrap } from '../kubeadm/kubelet.ts';
 import { checkAuthorities } from './authorities.ts';
 import { checkComponentFiles, checkIssuerCAs, checkTrustedCAs } from './loadable.ts';
+import { getRenewalSchedule } from './schedule.ts';
 
 /** Checks the certificate lifetimes against the Kubernetes version, each other and the thresholds. */
 function checkCertificates({ certificates, versions, status }: ClusterVars): readonly Problem[] {
@@ -64,17 +67,23 @@ function checkCertificates({ certificates, versions, status }: ClusterVars): rea
   ];
 }
 
-export const certificatesRoleVars = ({ etcd, first }: ClusterMembers, kubeadm: KubeadmBuilder) => ({
+function identify(node: ClusterHost): NodeIdentity {
+  const { required: _required, ...identity } = describeServingNode(node);
+  return identity;
+}
+
+export const certificatesRoleVars = ({ etcd, first, nodes: members }: ClusterMembers, kubeadm: KubeadmBuilder) => ({
   kubeCertificates: (host: ClusterHost) => ({ ...kubeadm(host), days: host.vars.certificates.days }),
   kubeletCertificate: ({ vars }: ClusterHost) => {
     const { endpoint, endpointPort, apiPort } = buildEndpointVars(vars);
     return { endpoint, endpointPort, apiPort };
   },
   certificateSchedule: ({ vars, groups }: ClusterHost) => ({
-    // The var may be set only for the control plane, and a host that only runs etcd then follows it.
-    schedule:
-      vars.certificates.schedule ?? (isControlPlane({ groups }) ? undefined : first?.vars.certificates.schedule),
+    schedule: getRenewalSchedule({ vars, groups }, first),
     days: vars.certificates.days,
+    ...omitUndefined({ certificateValidityDays: vars.certificates.validityDays }),
+    ...(isControlPlane({ groups }) && members.some(usesServerTlsBootstrap) && { servingNodes: members.map(identify) }),
+    ...buildModeVars(vars.cluster),
     users: vars.kubeconfig.users,
     externalEtcd: externalEtcd(vars, etcd),
     ...(usesExternalEtcd({ vars }) && { managedEtcd: { certificateDays: vars.etcd.certificateDays } }),
@@ -92,7 +101,7 @@ export const certificatesFeature: Feature = {
       unused: unless((vars) => !usesExternalEtcd({ vars }), 'with an external etcd', 'remove it'),
     },
   },
-  rules: { 'certificates.schedule': calendarEvent },
+  rules: { 'certificates.schedule': (value: unknown) => (value === 'never' ? undefined : calendarEvent(value)) },
   checks: [
     onEachHost(checkAuthorities, controlPlanes),
     onEachHost(checkCertificates, controlPlanes),

@@ -1,4 +1,5 @@
 import { renewalProgram, renewalTimer } from '../../../kube/certificates/timer.ts';
+import type { TimerObstacle } from '../../../kube/certificates/timer-obstacle.ts';
 import { kubeletServingFile } from '../../../kube/paths.ts';
 import { type Script, sh } from '../../../lib/index.ts';
 import { formatCount } from '../../../lib/internal.ts';
@@ -28,15 +29,40 @@ export function parseRenewal(line: string | undefined): Renewal | undefined {
   return { active: timer === 'active', failed: service === 'failed', ...next };
 }
 
+const warn = (message: string, fix: string): readonly Finding[] => [
+  createFinding('warning', 'certificate', message, { fix }),
+];
+
+const renewYourself = 'run npx konverge renew before they expire, and set certificates.schedule: never';
+
+function obstacleFindings(obstacle: TimerObstacle): readonly Finding[] {
+  const prefix = 'no timer renews the certificates';
+  if (obstacle.kind === 'other-timer') return [];
+  return obstacle.kind === 'other-consumer'
+    ? warn(`${prefix}, because it cannot restart the ${obstacle.pod}, which uses them`, renewYourself)
+    : warn(
+        `${prefix}, because ${obstacle.path} is missing`,
+        'renew them with your CA, and set certificates.schedule: never',
+      );
+}
+
+/** What a host has, and should have, to renew its certificates. */
+export interface RenewalState {
+  readonly renewal?: Renewal | undefined;
+  /** Read only on a control-plane node without a schedule. */
+  readonly timerObstacles?: readonly TimerObstacle[] | undefined;
+  readonly schedule: string | undefined;
+}
+
 /** `daysLeft` is the time from `at` until the first certificate of the host expires. */
 export function renewalFindings(
-  renewal: Renewal | undefined,
+  { renewal, timerObstacles = [], schedule }: RenewalState,
   host: ClusterHost,
   daysLeft: number | undefined,
   at: Date,
 ): readonly Finding[] {
-  if (host.vars.certificates.schedule === undefined || !(isControlPlane(host) || isEtcdMember(host))) return [];
-  const warn = (message: string, fix: string) => [createFinding('warning', 'certificate', message, { fix })];
+  if (schedule === 'never' || !(isControlPlane(host) || isEtcdMember(host))) return [];
+  if (timerObstacles.length > 0) return timerObstacles.flatMap(obstacleFindings);
   if (renewal?.active !== true) return warn('the certificate renewal timer is not running', 'npx konverge site');
   if (renewal.failed) return warn('the last scheduled certificate renewal failed', `journalctl -u ${renewalTimer}`);
   return (Date.parse(renewal.next ?? '') - at.getTime()) / 86_400_000 > (daysLeft ?? Number.POSITIVE_INFINITY)

@@ -112,7 +112,9 @@ export const requiresKubeProxy = (vars: ClusterVars): boolean =>
 
 /** The timer cannot drain the haproxy of another node, which needs some seconds to notice a stopped API server. */
 const getRenewalFlags = ({ certificates, cluster }: ClusterVars): Readonly<Record<string, string>> =>
-  certificates.schedule !== undefined && getEndpoint(cluster).mode === 'virtual-ip' ? shutdownDelayFlags : {};
+  (certificates.schedule ?? 'never') !== 'never' && getEndpoint(cluster).mode === 'virtual-ip'
+    ? shutdownDelayFlags
+    : {};
 
 export const buildPackageVars = ({ vars }: ClusterHost) => ({
   version: vars.versions.kubernetes,

@@ -20,6 +20,7 @@ async function run(outputs: Readonly<Record<string, string>>, isPlain = false, p
     'host-observation': formatSections({ joined: 'yes', disks: 'kubelet  95%  - /var/lib/kubelet\n' }),
     'certificate-expiry': '@@ pki/a.crt\n-----BEGIN CERTIFICATE-----\ntruncated',
     pki: '',
+    'renewal-obstacles': '',
     'cluster-state': nodes,
     'api-details': '',
     'node-pressure': '',

@@ -28,6 +28,7 @@ const healthyHost = (name: string): ProbedHost => ({
   unfinished: [],
   backup: undefined,
   backupFailed: false,
+  renewal: controlPlanes.includes(name) ? { active: true, failed: false } : undefined,
   certificates: [{ path: 'pki/apiserver.crt', until: inDays(300) }],
 });
 

@@ -7,10 +7,11 @@ import { parseRenewal, renewalFindings } from '../../../cluster/features/certifi
 import { clusterVars } from '../../../cluster/vars.ts';
 import { fakeHosts, host, plannedContent, planRole } from '../../../entries/testing.ts';
 import { renewalProgram, signerProgram } from '../../../kube/certificates/timer.ts';
+import { controlPlaneComponents } from '../../../kube/control-plane/static-pod.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
 import { sh } from '../../../lib/index.ts';
 import { certificateSchedule } from '../../../roles/certificate-schedule/index.ts';
-import { annotateProgram } from '../../../roles/certificate-schedule/script.ts';
+import { annotateProgram } from '../../../roles/certificate-schedule/restart.ts';
 import { findClusterConfiguration, mergeSettings } from '../../../roles/control-plane-config/cluster-configuration.ts';
 import { findDueCertificates } from '../../../roles/kube-certificates/renew.ts';
 import { clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
@@ -38,7 +39,15 @@ async function runTimer(lease: string, readiness: string) {
   const externalEtcd = { endpoints: ['https://10.0.0.5:2379'], caFile: '/c', certFile: '/c', keyFile: '/c' };
   const plan = await planRole(certificateSchedule({ schedule: 'monthly', users: [], externalEtcd }));
   const path = 'etc/kubernetes/manifests/kube-apiserver.yaml';
-  const root = await createFileTree({ [path]: manifest, 'etc/kubernetes/pki/apiserver.crt': '', calls: '' });
+  const manifests = Object.fromEntries(
+    controlPlaneComponents.map((pod) => [`etc/kubernetes/manifests/${pod}.yaml`, manifest]),
+  );
+  const root = await createFileTree({
+    ...manifests,
+    'run/konverge.lock': '',
+    'etc/kubernetes/pki/apiserver.crt': '',
+    calls: '',
+  });
   const stubs = await stubCommands({
     kubeadm: `echo "$*" >>${root}/calls`,
     kubectl: `case $* in *create*) exit 1 ;; *'get lease'*) echo ${lease} 7 ;; *'get pods'*) echo etcd-mn02=${readiness} ;; esac`,
@@ -62,10 +71,10 @@ test.each([
 test.each([
   ['yes\n', true],
   ['', false],
-])('without a schedule, an installed timer is removed: %j', async (answer, expected) => {
+])('with never, an installed timer is removed: %j', async (answer, expected) => {
   const files = { [renewalProgram]: '', '/etc/systemd/system/konverge-certificates.timer': '' };
   const hosts = fakeHosts({ hosts: inventory, state: { files }, answer: () => answer });
-  const { appliedChanges } = await hosts.run(certificateSchedule({}), 'mn01');
+  const { appliedChanges } = await hosts.run(certificateSchedule({ schedule: 'never' }), 'mn01');
   expect(appliedChanges.map(({ name }) => name).includes(`absent ${renewalProgram}`)).toBe(expected);
 });
 
@@ -79,7 +88,7 @@ test.each([
 ])('status reports the timer state %j', (line, message) => {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, certificates: { schedule: 'monthly' } });
   const node = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
-  const findings = renewalFindings(parseRenewal(line), node, 40, new Date(0));
+  const findings = renewalFindings({ renewal: parseRenewal(line), schedule: 'monthly' }, node, 40, new Date(0));
   expect(findings.map((finding) => finding.message).join()).toMatch(message ?? /^$/);
 });
 

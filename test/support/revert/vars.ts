@@ -91,7 +91,7 @@ const hostBatch: Section = {
     'node.annotations': undoneMap('a'),
     'node.taints': undoneMap('PreferNoSchedule'),
     'kubeconfig.users': undone(['root', 'ada', 'bob'], { edited: ['root', 'cyd'] }),
-    'certificates.schedule': undone('monthly'),
+    'certificates.schedule': undone('monthly', { edited: 'never' }),
     'certificates.days': undone(100, { with: { 'certificates.schedule': 'monthly' } }),
     'backup.schedule': kept('01:30', 'has no backup.schedule', { stays: /konverge\/backups\// }),
     'backup.keep': undone(3, { with: { 'backup.schedule': '01:30' } }),

@@ -11,7 +11,7 @@ import type { ClusterSettings } from '../kube/kubeadm/settings.ts';
 import { clusterShape } from '../kube/kubeadm/settings.ts';
 import type { Change, Cluster, Context, Play, Playbook, RoleContext, Step } from '../lib/index.ts';
 import { tasks } from '../lib/index.ts';
-import { planned } from '../lib/internal.ts';
+import { planned, type Summary, withinSummary } from '../lib/internal.ts';
 import type { localHaproxy } from '../roles/local-haproxy/index.ts';
 
 export type Groups = 'controlPlane' | 'workers' | 'etcd';
@@ -76,8 +76,27 @@ export const previewAs =
     const listed = changes
       .filter((change) => change !== false)
       .map((change) => (typeof change === 'string' ? { path: change } : change));
-    await (context.check ? context.ensure(planned(kind, id, listed)) : apply());
+    await (context.check ? context.ensure(planned(kind, id, listed)) : withinSummary({ kind, id }, apply));
   };
+
+/** Lets a plan that lists `summary` for a host allow all changes of this play on it. */
+export const summarizedAs =
+  (summary: Summary) =>
+  (original: Play<ClusterVars>): Play<ClusterVars> => ({
+    ...original,
+    steps: original.steps.map((step) => ({
+      ...step,
+      prepare(...args) {
+        const prepared = step.prepare(...args);
+        return { vars: prepared.vars, run: (context) => withinSummary(summary, () => prepared.run(context)) };
+      },
+    })),
+  });
+
+/** Under `--check`, lists `summary` for the changes that only a converted node can show. */
+export async function listFollowingChanges(context: Context, { kind, id }: Summary, dependsOn: string): Promise<void> {
+  if (context.check) await context.ensure(planned(kind, id, [{ path: 'apply what the vars then require', dependsOn }]));
+}
 
 /** The options of a play that stops the run if a host fails. */
 export const fatal = { anyErrorsFatal: true } as const;

@@ -80,6 +80,7 @@ export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';
 export { oneLine } from './report/printable.ts';
 export { table } from './report/table.ts';
+export type { RunProgress } from './resources/contract.ts';
 export { type Download, declareDownload } from './resources/downloads.ts';
 export { oldestSupportedRelease } from './resources/facts/os.ts';
 export { defineFetchUrl, useProxyOfCurl } from './resources/fetch-url.ts';
@@ -110,7 +111,7 @@ export {
   updatesDownloaded,
   updatesInstalled,
 } from './resources/packages/updates.ts';
-export { planned } from './resources/planned.ts';
+export { planned, type Summary, withinSummary } from './resources/planned.ts';
 export { describeUncheckedSources, uncheckedSourcesId } from './resources/provisional-notes.ts';
 export { withQuery } from './resources/query.ts';
 export { roleRecord, roleRecordsDir, withoutEntries } from './resources/records/role-record.ts';

@@ -7,7 +7,7 @@ import type { ClusterVars } from '../../cluster/vars.ts';
 import { replacedFilesDir } from '../../kube/paths.ts';
 import { absent, badInput, type Cluster, hostSet, type Play, play, type Step, tasks } from '../../lib/index.ts';
 import type { ClusterPlaybook, Groups } from '../node-task.ts';
-import { fatal, nodeTasks, oneAtATime, playIf } from '../node-task.ts';
+import { fatal, listFollowingChanges, nodeTasks, oneAtATime, playIf, summarizedAs } from '../node-task.ts';
 import { prepareControlPlane } from './convert/control-plane.ts';
 import { awaitEndpoint, updateConfigMaps } from './convert/endpoint.ts';
 import { convertEtcd } from './convert/etcd.ts';
@@ -19,6 +19,8 @@ import { backUpOnce, isUntouched, runPreflight, startEndpoint } from './prepare.
 import { surveyProbe } from './read/survey.ts';
 import { isAfterConversion } from './site-steps.ts';
 
+const followingChanges = { kind: 'adopt', id: 'site' };
+
 function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVars>): readonly Play<ClusterVars>[] {
   const { group } = cluster;
   const all = group('controlPlane', 'workers', 'etcd');
@@ -28,11 +30,15 @@ function adoptionPlays(site: ClusterPlaybook, cluster: Cluster<Groups, ClusterVa
   const otherEtcdHosts = hostSet(all.hosts.filter((host) => isEtcdMember(host) && !isControlPlane(host)));
   const step = conversionSteps(cluster);
   const convertEtcdHost = step((each) => (isNode(each.host) ? convertNode(each) : finishHost(each)));
+  const prepare = step(async (each) => {
+    await prepareHost(each);
+    await listFollowingChanges(each.context, followingChanges, 'the conversion');
+  });
   return [
     play('Run adoption preflight checks', all, [step(runPreflight), step(checkSources)], fatal),
     playIf(play('Check the vars before the adoption', nodes, clusterPreflightSteps, fatal), isUntouched),
 
-    play('Keep the previous files', all, [step(prepareHost)], fatal),
+    play('Keep the previous files', all, [prepare], fatal),
     play('Prepare control-plane nodes', controlPlanes, [step(prepareControlPlane)], fatal),
     play('Back up etcd and PKI', controlPlanes, [step(backUpOnce)], fatal),
 
@@ -104,7 +110,7 @@ export function adoptPlaybook(
         throw badInput('adopt needs every host of the cluster', {
           fix: "run it without --limit and without state: 'leaving'; to pause it, press Ctrl-C",
         });
-      return adoptionPlays(site, cluster).map(withAdoptionVars);
+      return adoptionPlays(site, cluster).map(withAdoptionVars).map(summarizedAs(followingChanges));
     },
   };
 }

@@ -13,7 +13,7 @@ import { badInput, hostSet, play } from '../../lib/index.ts';
 import { kubeadmJoin } from '../../roles/kubeadm-join/index.ts';
 import { preflight } from '../../roles/preflight/index.ts';
 import type { ClusterPlaybook, Groups, NodeTask } from '../node-task.ts';
-import { fatal, nodeTasks, oneAtATime, playIf } from '../node-task.ts';
+import { fatal, listFollowingChanges, nodeTasks, oneAtATime, playIf, summarizedAs } from '../node-task.ts';
 import { drainBeforeMove, redirectPeers, resumeNode, rewriteAddress, updatePeerUrl } from './address.ts';
 import { assertCanDrain, assertCanLeave } from './checks.ts';
 import type { NodeChange, NodeChanges } from './plan.ts';
@@ -23,6 +23,8 @@ import { isAfterChange } from './site-steps.ts';
 
 type Nodes = Cluster<Groups, ClusterVars>;
 type Plays = readonly Play<ClusterVars>[];
+
+const followingChanges = { kind: 'change-nodes', id: 'site' };
 
 /** The guard fills `changes` after the plays are built, so only steps and their conditions may read it. */
 export function changePlays(
@@ -66,7 +68,7 @@ export function changePlays(
     ...sitePlays.slice(0, join),
     play('Promote workers', controlPlanes, steps.changeRole, oneAtATime),
     ...sitePlays.slice(join),
-  ];
+  ].map(summarizedAs(followingChanges));
 }
 
 /** The plays of `change-nodes --drain`. */
@@ -99,7 +101,14 @@ function changeSteps(cluster: Nodes, changes: NodeChanges) {
     cluster.group('controlPlane', 'workers').hosts.find(isDemoted)?.name === host.name;
   return {
     checkLeave: [ifChanged((each, { kind }) => kind === 'leave' && assertCanLeave(each, isFirstDemoted(each)))],
-    changeAddress: [ifMoved(rewriteAddress), ifMoved((each) => redirectPeers(each, changes))],
+    changeAddress: [
+      task(async (each) => {
+        const change = changes.get(each.host.name);
+        if (change?.kind === 'address') await rewriteAddress(each, change.from);
+        if (changes.size > 0) await listFollowingChanges(each.context, followingChanges, 'the new addresses and roles');
+      }),
+      ifMoved((each) => redirectPeers(each, changes)),
+    ],
     changePeerUrl: [ifMoved(updatePeerUrl)],
     waitForApi: [
       ifMoved(({ context, host, settings }) =>

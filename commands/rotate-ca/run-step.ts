@@ -2,6 +2,7 @@
 
 import type { ClusterHost } from '../../cluster/core/topology.ts';
 import { isControlPlane, isWorker, usesExternalEtcd } from '../../cluster/core/topology.ts';
+import { rotationMarker } from '../../kube/paths.ts';
 import { refused } from '../../lib/index.ts';
 import type { NodeTask } from '../node-task.ts';
 import { previewAs } from '../node-task.ts';
@@ -39,7 +40,8 @@ export async function runStep(name: StepName, task: NodeTask): Promise<void> {
   const etcdSteps = listEtcdSteps(name, rotation);
   const nodeStep = isClusterNode(host) ? rotationSteps[name] : undefined;
   const changes = [...etcdSteps.flatMap((step) => step.changes), ...(nodeStep?.changes(rotation) ?? [])];
-  await previewAs('rotate-ca')(task, name, changes, async () => {
+  const listed = changes.some(Boolean) ? changes : [`record the step in ${rotationMarker}`];
+  await previewAs('rotate-ca')(task, name, listed, async () => {
     const { dataDir, certificateDays } = host.vars.etcd;
     for (const step of etcdSteps) await step.run({ context, source: firstMember, dataDir, certificateDays });
     await nodeStep?.run(rotation);

@@ -18,8 +18,13 @@ const kind = 'coredns';
 const id = 'pod placement';
 const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'spread over several Nodes' }];
 
-/** Replaces `dnsSpread` under `--check`, before the cluster exists. */
-export const plannedDnsSpread = (): Resource<undefined> => planned(kind, id, changes);
+/** Replaces `dnsSpread` under `--check`, before the pods exist. */
+export const plannedDnsSpread = (dependsOn?: string): Resource<undefined> =>
+  planned(
+    kind,
+    id,
+    changes.map((change) => ({ ...change, ...(dependsOn !== undefined && { dependsOn }) })),
+  );
 
 const annotation = 'konverge/dns-spread';
 const rows = [

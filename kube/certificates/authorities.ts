@@ -1,13 +1,13 @@
 // The CAs of a cluster: their files, those that the operator supplies, and the ConfigMaps that publish them.
 
 import { z } from 'zod';
-import type { AnyResource, Context, Script } from '../../lib/index.ts';
+import type { AnyResource, Context, Probe, Script } from '../../lib/index.ts';
 import { command, file, lines, secretString, sh, waitFor } from '../../lib/index.ts';
-import { rootFile } from '../../lib/internal.ts';
+import { named, rootFile } from '../../lib/internal.ts';
 import { configMapEntry } from '../api/component-config.ts';
 import type { ApiServer } from '../api/kubectl.ts';
 import { apiProbe, defineKubectl } from '../api/kubectl.ts';
-import { fileTextProbe } from '../api/record.ts';
+import { fileExistsProbe, fileTextProbe } from '../api/record.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { etcdTopology } from '../kubeadm/settings.ts';
 import { apiServerCertFile, caFile, pkiDir } from '../paths.ts';
@@ -76,6 +76,11 @@ export const appendChain: Script = sh`${servesChain} || {
   cp -a ${apiServerCertFile} ${apiServerCertFile}.part && ${printServedChain} >${apiServerCertFile}.part &&
     touch -r ${apiServerCertFile} ${apiServerCertFile}.part && mv -f ${apiServerCertFile}.part ${apiServerCertFile}
 }`;
+
+export const hasChainProbe: Probe<boolean> = {
+  ...fileExistsProbe(chainPath),
+  script: named('has-chain', fileExistsProbe(chainPath).script),
+};
 
 export const servedChain: AnyResource = command('certificate chain of kube-apiserver', {
   what: `append ${chainName} to its certificate`,

@@ -147,6 +147,7 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
   return {
     kind: 'certificates-in-use',
     id: 'control plane',
+    traits: { inputs: consumers.flatMap(({ paths }) => paths) },
     probe: restartsProbe(consumers, api.address),
     diff: (restarts) => restarts.map(({ pod, reason }) => ({ path: `restart ${pod} (${reason})` })),
     async apply(host, restarts) {
@@ -187,6 +188,9 @@ export async function restartOutdatedConsumers(
     await takeOutOfService(context, vars);
     await ensure(certificatesInUse(consumers, api), waitForApiServer(host.name, api));
     if (etcdTopology(vars) === 'stacked') await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
+  } else if (context.check) {
+    // Another role may renew a file, such as the client certificate for an external etcd.
+    await ensure(certificatesInUse(consumers, hostApiServer(host, vars)));
   }
   await returnToService(context, vars);
 }

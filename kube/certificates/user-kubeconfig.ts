@@ -6,11 +6,12 @@ import { adminConf } from '../paths.ts';
  * files are compared on the host, so their content never leaves it.
  */
 export function userKubeconfig(user: string): Resource<unknown> {
-  return command(`~${user}/.kube/config`, {
+  const copy = command(`~${user}/.kube/config`, {
     changes: [{ path: `copy ${adminConf} (mode 0600, owner ${user})` }],
     unless: hasAdminConf(user),
     run: copyAdminConf(user),
   });
+  return { ...copy, traits: { inputs: [adminConf] } };
 }
 
 /** Removes the user's ~/.kube/config and its backups, as far as they are copies of admin.conf. */

@@ -1,6 +1,7 @@
 import { hostname } from 'node:os';
 import { localUserName } from '../../lib/core/local-user.ts';
 import { type Change, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
+import { runState } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
 import { cordonAnnotation, printNodeIfExists } from '../api/nodes.ts';
 
@@ -10,6 +11,9 @@ export interface Cordon {
   /** The value of the cordon annotation, or undefined if konverge has not cordoned the Node. */
   readonly lease: string | undefined;
 }
+
+/** The Nodes that a dry run would have drained so far, each with its `batchNodes`. */
+export const getPlannedDrains = runState(() => new Map<string, readonly string[]>());
 
 const cordonTemplate = `jsonpath={.spec.unschedulable}{"\\t"}{.metadata.annotations.${cordonAnnotation}}`;
 
@@ -37,7 +41,10 @@ export function uncordonedNode(node: string, via: ApiServer): Resource<Cordon> {
     kind: 'cordon',
     id: node,
     probe: apiProbe('cordon', via, printCordon(node), parseCordon),
-    diff: ({ lease }): readonly Change[] => (lease === undefined ? [] : [{ path: 'cordon', from: lease }]),
+    diff({ lease, unschedulable }, { check }): readonly Change[] {
+      if (lease !== undefined) return [{ path: 'cordon', from: lease }];
+      return check === true && !unschedulable && getPlannedDrains().has(node) ? [{ path: 'uncordon' }] : [];
+    },
     apply: (host) => uncordonNode(host, node, via),
   };
 }

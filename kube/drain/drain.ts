@@ -12,10 +12,9 @@ import {
 import type { ApiServer } from '../api/kubectl.ts';
 import { getDrains, startDrain } from './availability.ts';
 import { type Budgets, budgetsProbe, findBlockingBudgets } from './budgets.ts';
-import { getCordonTime, uncordonNode } from './cordon.ts';
+import { getCordonTime, getPlannedDrains, uncordonNode } from './cordon.ts';
 import { evictPods } from './evict.ts';
 import { markForGate } from './gate.ts';
-import { getPlannedDrains } from './interruptions.ts';
 import { checkUnmanagedPods } from './obstacles.ts';
 import type { Drain, DrainOptions } from './options.ts';
 import { isTypha, isUnmanaged, type PodSummary, qualifiedName } from './pods.ts';

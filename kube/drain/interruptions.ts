@@ -1,15 +1,14 @@
 // Tells, in check mode, which workloads the drains will interrupt.
 
 import type { Context } from '../../lib/index.ts';
-import { groupBy, runState } from '../../lib/internal.ts';
+import { groupBy } from '../../lib/internal.ts';
+import { getPlannedDrains } from './cordon.ts';
 import { isTypha, type PodSummary, qualifiedName, workloadName, workloadNameOf } from './pods.ts';
 import type { ClusterReader } from './replicas.ts';
 import { readAllPods } from './survey.ts';
 
 /** The Nodes that the run would drain, each with its `batchNodes`. */
 type PlannedDrains = ReadonlyMap<string, readonly string[]>;
-
-export const getPlannedDrains = runState(() => new Map<string, readonly string[]>());
 
 /** Notes the interruptions by all drains so far, or by that of `node`. A real run has no planned drains. */
 export async function noteInterruptions({ note }: Context, { read, api }: ClusterReader, node?: string): Promise<void> {

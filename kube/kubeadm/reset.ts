@@ -92,7 +92,7 @@ function listLeftovers(state: KubeadmState, { etcd: { dataDir } }: ClusterSettin
   const { files, etcdData, initUnfinished, resetUnfinished } = state;
   return [
     ...(files.size === 0 ? [] : [{ path: 'kubeadm configuration', from: formatCount(files.size, 'file') }]),
-    ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}` }]),
+    ...(etcdData === undefined ? [] : [{ path: 'etcd data', from: `${etcdData} KiB in ${dataDir}`, isMeasured: true }]),
     ...(initUnfinished || resetUnfinished ? [{ path: 'marker file', from: 'interrupted init or reset' }] : []),
   ];
 }

@@ -163,7 +163,8 @@ function refuseConflictingModes(flags: Flags): void {
   if (!check && exitCode) throw badInput('--exit-code requires --check', { fix: 'use --check --exit-code' });
   const modes = (['check', 'resume', 'step'] as const).filter((name) => flags[name]).map((name) => `--${name}`);
   if (plan !== undefined && modes.length > 0) {
-    throw badInput(`--plan cannot be combined with ${modes.join(' and ')}`, { fix: `use only --plan ${plan}` });
+    const fix = `use only --plan ${plan}${check ? `, or save a plan with --check --out ${plan}` : ''}`;
+    throw badInput(`--plan cannot be combined with ${modes.join(' and ')}`, { fix });
   }
   if (resume && check) {
     throw badInput('--resume cannot be combined with --check', { fix: 'use either --resume or --check' });

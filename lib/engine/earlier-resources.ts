@@ -91,7 +91,8 @@ const indexChanges = memoizeWeakly(
   (changes: readonly EnsuredResource[]) =>
     new ScopeIndex(changes, ({ resource }) => {
       const { names, paths } = scopeOf(resource);
-      return { names: traitsOf(resource).installsPackages ? [...names, installsPackagesName] : names, paths };
+      const { installsPackages, rewrites = [] } = traitsOf(resource);
+      return { names: installsPackages ? [...names, installsPackagesName] : names, paths: [...paths, ...rewrites] };
     }),
 );
 

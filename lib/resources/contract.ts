@@ -22,6 +22,8 @@ export interface Change {
   readonly dependsOn?: string;
   /** Set if it only explains or accompanies another change. A plan of another release need not list it. */
   readonly isDetail?: boolean;
+  /** Set if `from` and `to` are measurements that change by themselves, such as a size. A plan does not record them. */
+  readonly isMeasured?: boolean;
 }
 
 /** The `path` of a command that has no description. JSON events and plans contain it; text shows the resource's id instead. */
@@ -182,6 +184,10 @@ export interface ResourceTraits {
    * directories. Restoring the paths undoes each of these. `manage` determines their state too, but cannot be undone so.
    */
   readonly paths?: 'write' | 'edit' | 'remove' | 'sync' | 'manage';
+  /** The files on the host from which it takes its desired state. `--check` lists it if an earlier change writes one. */
+  readonly inputs?: readonly string[];
+  /** The files that `apply` has another program rewrite. It declares nothing about them. */
+  readonly rewrites?: readonly string[];
   /** A role must not declare the same id twice with different digests. */
   readonly hasOneContent?: boolean;
   /** The id names nothing on the host, so two roles may use it for different things. */

@@ -13,6 +13,7 @@ import { runPlays, type ScheduledRun, skipPlays } from '../engine/schedule.ts';
 import { listNamedChanges } from '../report/changes.ts';
 import type { RunEvent, Stop } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
+import { currentSummaries } from '../resources/planned.ts';
 import { collectPlannedChanges, type Plan, type PlannedChange } from './plan-file.ts';
 import {
   matchesLegacyChanges,
@@ -119,17 +120,22 @@ function findDrift(plan: Plan, currentChanges: readonly PlannedChange[]): Readon
 }
 
 /**
- * Allows each planned change once, and a rollback. Compares resources and not values, because some values, such as join
- * tokens, exist only during the apply. @throws Refused
+ * Allows each planned change once, the changes that a planned summary stands for, and a rollback. Compares resources and
+ * not values, because some values, such as join tokens, exist only during the apply. @throws Refused
  */
 function createPlanGuard(plan: Plan): Required<Pick<ScheduledRun, 'assertPlanned' | 'changeHistoryOf'>> {
   const remaining = plan.changes.map(toKey);
   const histories = new Map<string, ChangeHistory>();
+  const isSummarized = ({ host }: ResourceChange): boolean =>
+    currentSummaries().some(({ kind, id }) =>
+      plan.changes.some((planned) => planned.host === host && planned.kind === kind && planned.id === id),
+    );
   return {
     assertPlanned(change, isRollback) {
       const index = remaining.indexOf(toKey(change));
       if (index >= 0) remaining.splice(index, 1);
-      else if (!isRollback) throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
+      else if (!isRollback && !isSummarized(change))
+        throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
     },
     changeHistoryOf: (host) => getOrAdd(histories, host, createChangeHistory),
   };

@@ -62,9 +62,9 @@ export function collectPlannedChanges(events: readonly RunEvent[]): readonly Pla
   return events.flatMap((event) => {
     if (event.type !== 'resource' || event.status !== 'would-change') return [];
     const { host, on, role, kind, id } = event;
-    const changes = event.changes.map(({ path, from, to }) => ({
+    const changes = event.changes.map(({ path, from, to, isMeasured }) => ({
       path: redact(path),
-      ...omitUndefined({ from: from && redact(from), to: to && redact(to) }),
+      ...(isMeasured !== true && omitUndefined({ from: from && redact(from), to: to && redact(to) })),
     }));
     return [{ host, ...omitUndefined({ on }), role, kind, id: redact(id), changes }];
   });

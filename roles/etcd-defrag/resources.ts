@@ -33,7 +33,9 @@ export function defragmentedMember(name: string, etcdctl: Script): Resource<Etcd
     probe: etcdStateProbe(etcdctl),
     diff(state): readonly Change[] {
       const status = findStatus(state);
-      return status === undefined || !needsDefrag(status) ? [] : [{ path: `defragment ${formatUsage(status)}` }];
+      return status === undefined || !needsDefrag(status)
+        ? []
+        : [{ path: 'database', from: formatUsage(status), to: 'defragmented', isMeasured: true }];
     },
     async apply(host) {
       await host.run(

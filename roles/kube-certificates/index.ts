@@ -28,8 +28,8 @@ async function renew(context: Context, vars: KubeCertificatesVars): Promise<void
   const certificates = listCertificates(vars);
   await ensure(opensslInstalled());
   const initial = await read(certificatesProbe(certificates));
-  await ensure(certificatesRenewed(certificates, initial, vars, getLifetime(context, vars)));
-  if (check || etcdTopology(vars) === 'external') return;
+  const [{ status }] = await ensure(certificatesRenewed(certificates, initial, vars, getLifetime(context, vars)));
+  if ((check && status === 'ok') || etcdTopology(vars) === 'external') return;
   // Members with expired certificates reject their peers. A rolling restart would never regain quorum, so all of them
   // restart at once.
   const [etcd] = listConsumers(vars);

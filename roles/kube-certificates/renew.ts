@@ -105,6 +105,7 @@ export function certificatesRenewed(
   return {
     kind: 'certificates',
     id: 'kubeadm',
+    traits: { rewrites: findDue(initial).map(({ path }) => path) },
     probe: certificatesProbe(certificates),
     diff: (state): readonly Change[] =>
       findDue(state).map(({ path, expires, keyFits }) => ({

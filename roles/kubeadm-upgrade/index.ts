@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { dnsOnePerNode, dnsResources } from '../../kube/api/dns-resources.ts';
 import { rolledPastDownNodes } from '../../kube/api/stalled-rollout.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
-import { servedChain } from '../../kube/certificates/authorities.ts';
+import { hasChainProbe, servedChain } from '../../kube/certificates/authorities.ts';
 import { checkHostInGroup, controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { restoreMissingManifests } from '../../kube/control-plane/static-pod-lifecycle.ts';
@@ -10,8 +10,8 @@ import { supplyStoredFiles } from '../../kube/control-plane/stored-files.ts';
 import { patchesCoredns } from '../../kube/kubeadm/patches.ts';
 import { clusterShape, etcdTopology } from '../../kube/kubeadm/settings.ts';
 import { clusterVersionsProbe, decideUpgradeStep } from '../../kube/upgrade/versions.ts';
-import { type Context, defineRole, service } from '../../lib/index.ts';
-import { outUnlessLost } from '../../lib/internal.ts';
+import { type AnyResource, type Context, defineRole, service } from '../../lib/index.ts';
+import { outUnlessLost, planned } from '../../lib/internal.ts';
 import { prepareEtcdUpgrade, pullIntermediateEtcd, runIntermediateEtcd } from './etcd.ts';
 import { upgradedAddons, upgradedControlPlane } from './resources.ts';
 
@@ -62,6 +62,10 @@ async function prepareNode(context: Context, vars: KubeadmUpgradeVars): Promise<
   await supplyStoredFiles(context, vars);
 }
 
+/** For `--check`: lists a resource that is up to date now, but whose work `kubeadm upgrade` may undo. */
+const reapplied = ({ kind, id }: AnyResource): AnyResource =>
+  planned(kind, id, [{ path: 'apply again', dependsOn: 'kubeadm upgrade' }]);
+
 /** Takes the node out of the load balancers, upgrades it, waits until it is healthy and puts it back. */
 async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): Promise<void> {
   const { host, ensure, read, note } = context;
@@ -70,7 +74,10 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   await ensure(waitForApiServer(host.name, api));
   const running = await read(clusterVersionsProbe(api));
   const isStacked = etcdTopology(vars) === 'stacked';
-  if (decideUpgradeStep(host.name, vars.version, running) !== undefined) {
+  const isOutdated = decideUpgradeStep(host.name, vars.version, running) !== undefined;
+  // A dry run does not see what kubeadm would undo.
+  const isPredicted = context.check && isOutdated;
+  if (isOutdated) {
     if (isStacked) {
       await prepareEtcdUpgrade(context, vars, running.configuration);
       await ensure(waitForStackedEtcd(host, controlPlaneTarget(context, vars)));
@@ -83,7 +90,8 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
   }
 
   // Unconditional, because an earlier run may have been interrupted before this point.
-  await ensure(servedChain);
+  const losesChain = isPredicted && (await read(hasChainProbe));
+  await ensure(losesChain ? reapplied(servedChain) : servedChain);
   await returnToService(context, vars);
 
   const [addons] = await ensure(upgradedAddons(host.name, vars, api));
@@ -93,7 +101,10 @@ async function upgradeControlPlane(context: Context, vars: KubeadmUpgradeVars): 
       rolledPastDownNodes({ namespace: 'kube-system', names: ['kube-proxy'], seconds: 300, check: context.check }, api),
     );
 
-  if (vars.corednsResources !== undefined && !patchesCoredns(vars.version))
-    await ensure(dnsResources(vars.corednsResources, api));
-  if (vars.corednsOnePerNode === true && !patchesCoredns(vars.version)) await ensure(dnsOnePerNode(true, api));
+  if (patchesCoredns(vars.version)) return;
+  const dnsSettings = [
+    ...(vars.corednsResources === undefined ? [] : [dnsResources(vars.corednsResources, api)]),
+    ...(vars.corednsOnePerNode === true ? [dnsOnePerNode(true, api)] : []),
+  ];
+  for (const resource of dnsSettings) await ensure(isPredicted ? reapplied(resource) : resource);
 }

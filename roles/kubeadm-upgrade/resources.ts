@@ -1,4 +1,5 @@
 import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
+import { listCertificates } from '../../kube/certificates/catalog.ts';
 import { printCrashLogs } from '../../kube/control-plane/static-pod.ts';
 import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { keepAnonymousDiscoveryOff } from '../../kube/kubeadm/anonymous-discovery.ts';
@@ -36,6 +37,7 @@ export function upgradedControlPlane(
   return {
     kind: 'kubeadm-upgrade',
     id: name,
+    traits: { rewrites: listCertificates(settings).map(({ path }) => path) },
     probe: clusterVersionsProbe(api),
     diff: (running) =>
       decideUpgradeStep(name, version, running) === undefined

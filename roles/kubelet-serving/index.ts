@@ -1,5 +1,11 @@
 import { z } from 'zod';
-import { hostApiServer, isActingNode, requireControlPlane } from '../../kube/control-plane/nodes.ts';
+import {
+  findHealthyControlPlane,
+  findInitCandidate,
+  hostApiServer,
+  isActingNode,
+  requireControlPlane,
+} from '../../kube/control-plane/nodes.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import {
   servesClusterCertificate,
@@ -8,7 +14,7 @@ import {
 } from '../../kube/kubelet/serving-approval.ts';
 import { kubeletConf, kubeletConfig } from '../../kube/paths.ts';
 import { type Context, defineRole, type Probe, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { named, planned } from '../../lib/internal.ts';
 
 const kubeletServingVars = z.strictObject({
   controlPlaneGroup: clusterShape.controlPlaneGroup,
@@ -44,8 +50,14 @@ export const kubeletServing = defineRole({
 });
 
 async function approveRequests(context: Context, vars: KubeletServingVars): Promise<void> {
-  if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
+  if (!(await isActingNode(context, vars))) {
+    if (context.check && (await wouldCreateCluster(context, vars))) {
+      const { kind, id } = servingCertificatesApproved(vars.nodes, api);
+      await context.ensure(planned(kind, id, [{ path: "approve the kubelets' serving certificates" }]));
+    }
+    return;
+  }
   // A host that has failed in this run must not fail the control-plane node too.
   const nodes = vars.nodes.map((node) => (context.failedHosts.has(node.name) ? { ...node, required: false } : node));
   await context.ensure(servingCertificatesApproved(nodes, api));
@@ -53,6 +65,10 @@ async function approveRequests(context: Context, vars: KubeletServingVars): Prom
     context.note(`not approving the certificate request of ${node} for the name ${name}: see \`kubectl get csr\``);
   }
 }
+
+const wouldCreateCluster = async (context: Context, vars: KubeletServingVars): Promise<boolean> =>
+  findInitCandidate(context, vars) === context.host.name &&
+  (await findHealthyControlPlane(context, vars)) === undefined;
 
 async function delegateApproval(context: Context, vars: KubeletServingVars): Promise<void> {
   if (!(await context.read(lacksCertificateProbe(context.host.address)))) return;

@@ -38,7 +38,15 @@ import {
   sh,
   waitFor,
 } from '../../lib/index.ts';
-import { assertNoProblems, named, planned, rootFile, sections } from '../../lib/internal.ts';
+import {
+  assertNoProblems,
+  named,
+  planned,
+  rootFile,
+  type Summary,
+  sections,
+  withinSummary,
+} from '../../lib/internal.ts';
 import { restore } from '../restore/index.ts';
 
 const restoreMemberVars = z.strictObject({
@@ -76,12 +84,9 @@ async function run(context: Context, vars: Vars): Promise<void> {
   const willResume = isRestoring && (await isRestoringElsewhere(context, vars));
   if (willResume) context.note(`the restore of a backup has not finished: ${resumeRestoreFix}`);
   else if (!vars.external || (isRestoring && groups.includes(vars.controlPlaneGroup)))
-    await resumeControlPlane(context, vars);
-  await context.ensure(
-    vars.external && absent(initialEnv),
-    isRestoring && !willResume && absent(restoreMarker),
-    absent(replaceMemberMarker),
-  );
+    await withinSummary(joinSummary(context), () => resumeControlPlane(context, vars));
+  await withinSummary(joinSummary(context), () => context.ensure(vars.external && absent(initialEnv)));
+  await context.ensure(isRestoring && !willResume && absent(restoreMarker), absent(replaceMemberMarker));
   if (vars.external && comparison.verdict === 'diverged')
     context.note('the API servers may have cached the diverged data: restart them with npx konverge renew --force');
 }
@@ -155,7 +160,9 @@ async function replaceMember(context: Context, vars: Vars, peer: Peer): Promise<
     member && removeEtcdMember(member, etcdctl),
     corruptAlarmCleared(etcdctl),
   );
-  const [current, previous] = [`${vars.dataDir}/member`, `${vars.dataDir}/member.before-${vars.id}`];
+  // The ID is the time of the run, which a saved plan must not depend on.
+  const id = context.check ? 'TIME' : vars.id;
+  const [current, previous] = [`${vars.dataDir}/member`, `${vars.dataDir}/member.before-${id}`];
   const [{ status }] = await context.ensure(
     command('etcd data directory', {
       changes: [{ path: `move ${current} to ${previous}` }],
@@ -165,7 +172,7 @@ async function replaceMember(context: Context, vars: Vars, peer: Peer): Promise<
   );
   if (status === 'changed' && !context.check)
     context.note(`the previous etcd data is kept in ${previous}: delete it after you have verified the cluster`);
-  await joinMember(context, vars, peer);
+  await withinSummary(joinSummary(context), () => joinMember(context, vars, peer));
 }
 
 /** The node's API server and controllers stop too, because they cache the member's data. */
@@ -193,11 +200,16 @@ const corruptAlarmCleared = (etcdctl: Script): Resource<unknown> =>
     run: lines(etcdctl, sh`e alarm disarm || exit`),
   });
 
-async function joinMember({ host, check, ensure }: Context, vars: Vars, peer: Peer): Promise<void> {
+/** What a dry run lists for the start of the new member, and of all that was stopped for it. */
+const joinSummary = ({ host }: Context): Summary => ({ kind: 'etcd-member', id: host.name });
+
+async function joinMember(context: Context, vars: Vars, peer: Peer): Promise<void> {
+  const { host, check, ensure } = context;
   // A dry run still finds the old member, so the resources below would seem to be up to date.
   if (check) {
     const changes = [{ path: 'add as a learner' }, { path: 'start what was stopped' }, { path: 'promote the learner' }];
-    await ensure(planned('etcd-member', host.name, changes));
+    const { kind, id } = joinSummary(context);
+    await ensure(planned(kind, id, changes));
     return;
   }
   const members = formatInitialCluster(peer.members, host);

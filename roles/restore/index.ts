@@ -1,12 +1,13 @@
-import { dnsSpread } from '../../kube/api/dns-spread.ts';
-import { defineKubectl } from '../../kube/api/kubectl.ts';
+import { dnsSpread, plannedDnsSpread } from '../../kube/api/dns-spread.ts';
+import { type ApiServer, defineKubectl } from '../../kube/api/kubectl.ts';
 import { waitForApiServer } from '../../kube/api/waits.ts';
 import { publishAuthorities } from '../../kube/certificates/authorities.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
 import { controlPlaneStopped, staticPodsStarted } from '../../kube/control-plane/stop.ts';
 import { initialEnv } from '../../kube/etcd/external/paths.ts';
 import { replaceMemberMarker, restoreMarker } from '../../kube/paths.ts';
-import { absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
+import { type AnyResource, absent, type Context, defineRole, output, sh } from '../../lib/index.ts';
+import { planned, withinSummary } from '../../lib/internal.ts';
 import { refuseNewerBackup } from './backup-file.ts';
 import { checkBackupKeys, installBackupKeys, rewriteRestoredSecrets } from './encryption.ts';
 import { recreateMisrecordedPods } from './pod-addresses.ts';
@@ -42,6 +43,18 @@ async function stageSnapshot(context: Context, vars: RestoreVars, id: string): P
     await context.ensure(stagedSnapshot(context.host, vars, id, await isFromCaHistory(context, vars)));
 }
 
+/** A dry run has stopped nothing, so it would find nothing to start. */
+const afterStop = ({ check }: Context, start: AnyResource, path: string): AnyResource =>
+  check ? planned(start.kind, start.id, [{ path }]) : start;
+
+/** The restored ConfigMaps may have an earlier CA, which a dry run cannot see. */
+async function publishCurrentAuthorities(context: Context, api: ApiServer): Promise<void> {
+  const summary = { kind: 'restore', id: 'published CAs' };
+  const changes = [{ path: 'update the ConfigMaps that have the CAs', dependsOn: 'the restored data' }];
+  if (context.check) await context.ensure(planned(summary.kind, summary.id, changes));
+  else await withinSummary(summary, () => publishAuthorities(context, api));
+}
+
 const steps: Readonly<Record<RestoreVars['step'], Step>> = {
   async stage(context, vars) {
     await refuseNewerBackup(vars.from);
@@ -65,17 +78,19 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
     // A dry run has not replaced the marker of another restore.
     const id = context.check ? (await findRestore(context, vars)).id : await readRestoreId(context, vars);
     const start = vars.external ? etcdStarted : staticPodsStarted('etcd', ['etcd']);
-    await context.ensure(dataSwapped(vars, id), start);
+    await context.ensure(dataSwapped(vars, id), afterStop(context, start, 'start etcd'));
     // On its own, because each probe of a stopped member would wait for its timeout.
     await context.ensure(memberHealthy(context.host, vars));
   },
 
   async serve(context, vars) {
     await installBackupKeys(context, vars);
+    const start = (what: string, pods: readonly string[]): AnyResource =>
+      afterStop(context, staticPodsStarted(what, pods), `start ${what}`);
     await context.ensure(
-      staticPodsStarted('the API server', ['kube-apiserver']),
+      start('the API server', ['kube-apiserver']),
       waitForApiServer(context.host.name, hostApiServer(context.host, vars)),
-      staticPodsStarted('kube-controller-manager and kube-scheduler', ['kube-controller-manager', 'kube-scheduler']),
+      start('kube-controller-manager and kube-scheduler', ['kube-controller-manager', 'kube-scheduler']),
     );
   },
 
@@ -88,7 +103,7 @@ const steps: Readonly<Record<RestoreVars['step'], Step>> = {
     const id = await readRestoreId(context, vars);
     if (await isActingNode(context, vars)) {
       const api = hostApiServer(context.host, vars);
-      if (await isFromCaHistory(context, vars)) await publishAuthorities(context, api);
+      if (await isFromCaHistory(context, vars)) await publishCurrentAuthorities(context, api);
       await recreateMisrecordedPods(context, api);
       const run = sh`${defineKubectl(api)}
 k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
@@ -111,8 +126,9 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   // The replaced pods count for the anti-affinity rule until they are gone, so the new ones can start on one node.
   async dns(context, vars) {
     if (context.inventory.length < 2 || !(await isActingNode(context, vars))) return;
-    if (context.check) context.note('if the new pods of CoreDNS start on one node, one of them will be rescheduled');
-    else await context.ensure(dnsSpread(hostApiServer(context.host, vars)));
+    await context.ensure(
+      context.check ? plannedDnsSpread('where its new pods start') : dnsSpread(hostApiServer(context.host, vars)),
+    );
   },
 };
 

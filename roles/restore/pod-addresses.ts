@@ -6,11 +6,14 @@ import {
   sandboxesProbe,
 } from '../../kube/network/pod-addresses.ts';
 import { queryHosts } from '../../kube/query-hosts.ts';
-import { type Context, lines, output, sh } from '../../lib/index.ts';
-import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
+import { type AnyResource, type Context, lines, output, type Script, sh } from '../../lib/index.ts';
+import { abbreviateNames, formatCount, groupBy, planned } from '../../lib/internal.ts';
 
 const formatPods = (pods: readonly RecordedPod[]): string =>
   abbreviateNames(pods.map(({ namespace, name }) => `${namespace}/${name}`));
+
+const podsRecreated = (run: Script): AnyResource =>
+  output('recreate the pods whose address has changed', { run, parse: () => undefined });
 
 /**
  * Recreates the pods that have had a new address since the backup, as after a reboot of their node. The restored records
@@ -18,7 +21,8 @@ const formatPods = (pods: readonly RecordedPod[]): string =>
  */
 export async function recreateMisrecordedPods(context: Context, api: ApiServer): Promise<void> {
   if (context.check) {
-    context.note('with Calico, pods whose address has changed since the backup will be recreated');
+    const { kind, id } = podsRecreated(sh`:`);
+    await context.ensure(planned(kind, id, [{ path: id, dependsOn: "Calico's records in the backup" }]));
     return;
   }
   const recorded = await context.read(recordedPodsProbe(api));
@@ -36,7 +40,7 @@ export async function recreateMisrecordedPods(context: Context, api: ApiServer):
         sh`k -n ${namespace} delete pods ${own.map(({ name }) => name)} --ignore-not-found --wait=false || exit`,
     );
     const run = lines(defineKubectl(api, 120), ...deletions);
-    await context.ensure(output('recreate the pods whose address has changed', { run, parse: () => undefined }));
+    await context.ensure(podsRecreated(run));
     context.note(
       `recreated ${formatCount(managed.length, 'pod')} with a new address since the backup: ${formatPods(managed)}`,
     );

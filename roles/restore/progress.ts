@@ -26,7 +26,8 @@ export async function findRestore(
   );
   const results = await queryHosts(context, hosts, (handle) => handle.read(restoreRecordProbe));
   const records = results.flatMap(({ answer }) => answer ?? []);
-  const id = chooseRestoreId(records, vars);
+  // A new ID is the time of the run, which a saved plan must not depend on.
+  const id = chooseRestoreId(records, context.check ? { ...vars, id: 'TIME' } : vars);
   return { id, replaced: records.find((record) => record.id !== id) };
 }
 

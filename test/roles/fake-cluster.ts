@@ -135,6 +135,7 @@ export function fakeCluster(start: Versions, outputs: Outputs = {}, target = nex
     cordon: '\t',
     platform: '',
     'stored-resolver': '',
+    'has-chain': '',
     'other-static-pods': '',
     'node-versions': 'containerd containerd v2.0.1\nrunc version 1.3.0\n',
     'deprecated-apis': metrics,

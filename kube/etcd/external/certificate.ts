@@ -42,6 +42,7 @@ export function signedCertificate(
   return {
     kind: 'certificate',
     id: files.certFile,
+    traits: { rewrites: [files.certFile] },
     probe: certificateProbe(files),
     diff: (state) => diffCertificate(state, spec, files.owner),
     async apply(host, state) {

@@ -3,6 +3,7 @@
 
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import type { AnyResource, RestartTrigger } from '../contract.ts';
+import { traitsOf } from '../traits.ts';
 import type { OwnershipOptions } from './ownership.ts';
 
 /** A property that is missing may have any value. */
@@ -57,14 +58,18 @@ export function withInputs(evidence: RestartTrigger, paths: readonly string[]): 
   return evidence;
 }
 
-export const inputsOf = ({ evidence }: AnyResource): readonly string[] => (evidence && inputs.get(evidence)) ?? [];
+export const inputsOf = (resource: AnyResource): readonly string[] =>
+  (resource.evidence && inputs.get(resource.evidence)) ?? traitsOf(resource).inputs ?? [];
 
 /** Whether `earlier` writes a file from which `resource` takes its desired state. */
 export function writesInputOf(earlier: AnyResource, resource: AnyResource): boolean {
-  return inputsOf(resource).some((input) =>
-    [...claimsOf(earlier).values()].some(
-      ({ path, below }) => `${path}/`.startsWith(`${input}/`) || (below !== undefined && input.startsWith(`${path}/`)),
-    ),
+  return inputsOf(resource).some(
+    (input) =>
+      traitsOf(earlier).rewrites?.includes(input) === true ||
+      [...claimsOf(earlier).values()].some(
+        ({ path, below }) =>
+          `${path}/`.startsWith(`${input}/`) || (below !== undefined && input.startsWith(`${path}/`)),
+      ),
   );
 }
 

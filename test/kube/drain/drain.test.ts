@@ -2,7 +2,7 @@ import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { matchesSelector, parseBudgets } from '../../../kube/drain/budgets.ts';
-import { uncordonedNode } from '../../../kube/drain/cordon.ts';
+import { getPlannedDrains, uncordonedNode } from '../../../kube/drain/cordon.ts';
 import { drainedNode } from '../../../kube/drain/drain.ts';
 import { closedBudget as budget, debugPod, nodeObject, podObject, webPod as web } from '../../support/drain-outputs.ts';
 import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../support/resource-harness.ts';
@@ -80,6 +80,17 @@ test.each(shells)('drainedNode cordons and evicts, and uncordonedNode reverts th
   expect(await converge(shell, uncordonedNode('wn01', via), env)).toHaveLength(1);
   expect(await converge(shell, uncordonedNode('wn01', via), env)).toEqual([]);
   expect(await calls()).toEqual(['cordon', 'drain', 'uncordon']);
+});
+
+test('a dry run lists the uncordon of a Node that it would have cordoned', () => {
+  const listChanges = (node: string, unschedulable: boolean) =>
+    uncordonedNode(node, via).diff({ unschedulable, lease: undefined }, { ...noPriorChanges, check: true });
+  getPlannedDrains().set('wn08', []);
+  expect([listChanges('wn08', false), listChanges('wn08', true), listChanges('wn09', false)]).toEqual([
+    [{ path: 'uncordon' }],
+    [],
+    [],
+  ]);
 });
 
 test('pods are evicted only after a controller manager has renewed its Lease', async () => {

@@ -21,6 +21,6 @@ test('one control-plane node reschedules a pod of CoreDNS if all are on one node
   expect((await run('mn01', 'wn01')).changes).toEqual([]);
 });
 
-test('--check gives a note, because the new pods do not exist yet', async () => {
-  expect(await run('mn01', 'mn01', true)).toEqual({ changes: [], notes: [expect.stringContaining('rescheduled')] });
+test('--check lists it as possible, although the new pods do not exist yet', async () => {
+  expect(await run('mn01', 'mn01', true)).toEqual({ changes: ['mn01: coredns pod placement'], notes: [] });
 });

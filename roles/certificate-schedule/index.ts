@@ -17,7 +17,7 @@ import { controlPlaneTarget, listControlPlanes } from '../../kube/control-plane/
 import { cappedRenewBelow, certificateDays, minRenewBelow } from '../../kube/etcd/external/vars.ts';
 import { clusterShape, defaultCertificateDays, externalEtcdSchema } from '../../kube/kubeadm/settings.ts';
 import { approverScript } from '../../kube/kubelet/serving-approver.ts';
-import { type Context, defineRole, file, pkg, type Script, sh, timer } from '../../lib/index.ts';
+import { type AnyResource, type Context, defineRole, file, pkg, type Script, sh, timer } from '../../lib/index.ts';
 import { rootFile } from '../../lib/internal.ts';
 import { kubeconfig } from '../kubeconfig/index.ts';
 import { type EtcdRenewal, signerScript } from './etcd.ts';
@@ -31,6 +31,7 @@ const certificateScheduleVars = z.strictObject({
     .array(z.strictObject({ name: z.string(), address: z.string(), ipv6Address: z.string().optional() }))
     .optional()
     .describe('nodes whose requests for a kubelet serving certificate are approved, each for its own name and address'),
+  usesBundle: z.boolean().optional().describe('without a schedule, use only an openssl that the host already has'),
   users: kubeconfig.schema.shape.users,
   externalEtcd: externalEtcdSchema.optional().describe('set if etcd is external'),
   managedEtcd: z
@@ -89,11 +90,17 @@ function buildProgram(context: Context, vars: ScheduleVars, etcdRenewal: EtcdRen
   });
 }
 
+/** A bundle has the package only if it was created with a schedule. */
+function opensslInstalled({ schedule, usesBundle }: ScheduleVars): AnyResource | undefined {
+  if (schedule !== undefined) return pkg('openssl');
+  return usesBundle === true ? undefined : pkg('openssl', { markManual: false });
+}
+
 /** The default applies only where the timer can renew the certificates, and restart all that uses them. */
 async function needsRenewalTimer({ host, read }: Context, vars: ScheduleVars): Promise<boolean> {
   if (vars.schedule !== undefined) return vars.schedule !== 'never';
   if (!host.groups.includes(vars.controlPlaneGroup)) return true;
-  return (await read(timerObstaclesProbe)).length === 0;
+  return (await read(timerObstaclesProbe)).every(({ kind }) => kind === 'no-openssl' && vars.usesBundle !== true);
 }
 
 async function ensureRenewalTimer(context: Context, vars: ScheduleVars, etcdRenewal?: EtcdRenewal): Promise<void> {
@@ -104,7 +111,7 @@ async function ensureRenewalTimer(context: Context, vars: ScheduleVars, etcdRene
   }
   const program = buildProgram(context, vars, etcdRenewal);
   await ensure(
-    pkg('openssl'),
+    opensslInstalled(vars),
     file(renewalProgram, { ...rootFile, content: program.text, mode: 0o700 }),
     timer(renewalTimer, {
       onCalendar: vars.schedule ?? 'daily',
@@ -147,7 +154,7 @@ async function ensureApproverTimer(context: Context, vars: ScheduleVars): Promis
   }
   const program = approverScript(servingNodes, controlPlaneTarget(context, vars));
   await ensure(
-    pkg('openssl'),
+    opensslInstalled(vars),
     file(approverProgram, { ...rootFile, content: program.text, mode: 0o700 }),
     timer(approverTimer, {
       onCalendar: '*:0/5',

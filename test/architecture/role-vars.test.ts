@@ -81,7 +81,7 @@ const setByPlaybook =
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =
-  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^calico: refuseDowngrade$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (refuseCalicoDowngrade|endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
+  /^(calico-images|endpoint-change|local-haproxy|calico-preflight|etcd-intermediate|release-preflight|network-preflight|plugin-preflight|pod-security-preflight|secrets-encryption|node-metadata): |^network-ready: namespace$|^kube-proxy-(config: required|removal: namespace)$|^kubelet-serving: delegate$|^certificate-schedule: usesBundle$|^calico: refuseDowngrade$|^haproxy: address$|^static-pods: nodesWithoutEndpointPod$|^firewalld: serviceNetworks$|: (refuseCalicoDowngrade|endpointMode|keepEndpoint|formerRegistry|noteCappedReplicas|afterIntermediate|batchNodes)$/;
 
 /** Vars with which a role on its own finds the release that a cluster passes to it. */
 const selectsRelease = /: (kubernetes|mirror|checksums)$|^(runc|crictl|nerdctl): version$/;

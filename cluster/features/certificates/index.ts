@@ -12,6 +12,7 @@ import {
   perControlPlane,
   unless,
 } from '../../core/feature.ts';
+import { getBundleUrl } from '../../core/mirrors.ts';
 import { at, error, note } from '../../core/problems.ts';
 import { calendarEvent } from '../../core/rules.ts';
 import {
@@ -84,6 +85,7 @@ export const certificatesRoleVars = ({ etcd, first, nodes: members }: ClusterMem
     ...omitUndefined({ certificateValidityDays: vars.certificates.validityDays }),
     ...(isControlPlane({ groups }) && members.some(usesServerTlsBootstrap) && { servingNodes: members.map(identify) }),
     ...buildModeVars(vars.cluster),
+    ...(getBundleUrl(vars) !== undefined && { usesBundle: true }),
     users: vars.kubeconfig.users,
     externalEtcd: externalEtcd(vars, etcd),
     ...(usesExternalEtcd({ vars }) && { managedEtcd: { certificateDays: vars.etcd.certificateDays } }),

@@ -38,6 +38,8 @@ const renewYourself = 'run npx konverge renew before they expire, and set certif
 function obstacleFindings(obstacle: TimerObstacle): readonly Finding[] {
   const prefix = 'no timer renews the certificates';
   if (obstacle.kind === 'other-timer') return [];
+  if (obstacle.kind === 'no-openssl')
+    return warn(`${prefix}, because openssl is missing`, 'run npx konverge site; with a bundle, install openssl first');
   return obstacle.kind === 'other-consumer'
     ? warn(`${prefix}, because it cannot restart the ${obstacle.pod}, which uses them`, renewYourself)
     : warn(

@@ -121,7 +121,10 @@ test.each([
 ])('a plan that lists the summary %s allows only the changes within it', async (id, expected) => {
   const applied: string[] = [];
   const step = tasks('shop', async ({ check, ensure }) => {
-    if (check) return void (await ensure(placeholder('rotation', id, [{ path: 'trust the new CA' }])));
+    if (check) {
+      await ensure(placeholder('rotation', id, [{ path: 'trust the new CA' }]));
+      return;
+    }
     await withinSummary({ kind: 'rotation', id: 'trust' }, () => ensure(following('inside', applied, {})));
     await ensure(following('outside', applied, {}));
   });

@@ -186,7 +186,9 @@ it('mirror and site build the cluster without upstream, and a second run changes
   const probe = `timeout 3 bash -c ': </dev/tcp/${network.mirror}/${mirror.port}' 2>/dev/null && echo yes || echo no`;
   expect(hosts.map((name) => ssh(name, probe))).toEqual(['no', 'no']);
 
-  expect(playbook('playbooks/mirror.ts', ...inventory)).toMatchObject(succeeded);
+  const plan = join(project, 'mirror.json');
+  expect(playbook('playbooks/mirror.ts', ...inventory, '--check', '--out', plan)).toMatchObject(succeeded);
+  expect(playbook('playbooks/mirror.ts', ...inventory, '--plan', plan)).toMatchObject(succeeded);
   expect(site(...inventory)).toMatchObject(succeeded);
   expect(ssh(controlPlane, `${kubectl} get nodes --no-headers`).match(/ Ready /g)).toHaveLength(hosts.length);
   const releases = ssh(controlPlane, 'helm --kubeconfig /etc/kubernetes/admin.conf list -A --deployed');

@@ -12,30 +12,10 @@ import { describe, expect, it } from 'vitest';
 import { changed, playbook, type SiteRun, site, ssh } from '../e2e/site.ts';
 import { groups, type HostName, hosts } from '../lab/layout.ts';
 import { killProcesses, stopUnit } from '../support/inject.ts';
+import { printEmbedded, resignCommand, setDaysLeft, setKubeconfigDaysLeft, signers } from './aged-certificates.ts';
 import { startApiPoller, stopApiPoller } from './observers.ts';
 
 const renew = (...args: readonly string[]) => playbook('playbooks/renew.ts', ...args);
-
-const named = (folder: string, names: readonly string[]): readonly string[] => names.map((name) => `${folder}${name}`);
-const signers = {
-  ca: ['apiserver', 'apiserver-kubelet-client'],
-  'front-proxy-ca': ['front-proxy-client'],
-  'etcd/ca': [...named('etcd/', ['server', 'peer', 'healthcheck-client']), 'apiserver-etcd-client'],
-};
-
-/** Returns a command that re-signs the certificate in `from` with the same key and names, valid for `days`. */
-const resignCommand = (from: string, key: string, ca: string, days: number): string =>
-  `openssl x509 -x509toreq -copy_extensions copyall -in ${from} -signkey ${key} 2>/dev/null | openssl x509 -req -copy_extensions copyall -CA ${ca}.crt -CAkey ${ca}.key -days ${days} -set_serial $$ 2>/dev/null`;
-
-/** Sets the remaining lifetime of a control-plane node's certificates. -1 means that they expired yesterday. */
-function setDaysLeft(host: HostName, days: number): void {
-  for (const [ca, names] of Object.entries(signers)) {
-    for (const name of names) {
-      const resign = resignCommand(`${name}.crt`, `${name}.key`, ca, days);
-      ssh(host, `cd /etc/kubernetes/pki && ${resign} >/run/aged && cat /run/aged >${name}.crt`);
-    }
-  }
-}
 
 const clientFile = '/var/lib/kubelet/pki/kubelet-client-current.pem';
 
@@ -44,17 +24,8 @@ const expireClient = resignCommand('/run/client', '/run/client', '/etc/kubernete
 /** Expires the certificates of a control-plane node that `kubeadm certs renew` renews, also those in kubeconfig files. */
 function expireCertificates(host: HostName): void {
   setDaysLeft(host, -1);
-  const part = (file: string, name: string): string => `sed -n 's/^ *client-${name}-data: *//p' ${file} | base64 -d`;
-  ssh(
-    host,
-    `umask 077; cd /etc/kubernetes; for f in admin.conf super-admin.conf controller-manager.conf scheduler.conf; do
-  [ -e $f ] || continue
-  { ${part('$f', 'certificate')}; ${part('$f', 'key')}; } >/run/client
-  sed -i "s|client-certificate-data: .*|client-certificate-data: $(${expireClient} | base64 -w0)|" $f
-done
-rm /run/client`,
-  );
-  expectExpired(host, part('/etc/kubernetes/admin.conf', 'certificate'));
+  setKubeconfigDaysLeft(host, -1);
+  expectExpired(host, printEmbedded('/etc/kubernetes/admin.conf', 'certificate'));
   for (const name of Object.values(signers).flat()) expectExpired(host, `cat /etc/kubernetes/pki/${name}.crt`);
 }
 

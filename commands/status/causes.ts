@@ -13,11 +13,12 @@ import {
 } from '../../kube/diagnosis/host-causes.ts';
 import { kubeletClientFile, kubeletConf, kubeletServingFile } from '../../kube/paths.ts';
 import { findNode, readinessFindings } from '../../roles/verify/internal.ts';
+import { encryptionCauses } from './encryption-causes.ts';
 import { alarmCauses, divergenceCauses, quorumCauses, withOtherMembers } from './etcd-causes.ts';
 import { listUnfinished } from './host-findings.ts';
-import { pkiCauses } from './pki-causes.ts';
+import { listOwnCertificates, pkiCauses } from './pki-causes.ts';
 import type { Pressure } from './reasons.ts';
-import { type ClusterSnapshot, getHostStatus, getResult, type ProbedHost } from './snapshot.ts';
+import { type ClusterSnapshot, getHostStatus, getResult } from './snapshot.ts';
 import { type Cause, type Explains, inAreas, isClusterSymptom, isOutage, onHost } from './symptoms.ts';
 
 export function listCauses(snapshot: ClusterSnapshot): readonly Cause[] {
@@ -27,6 +28,7 @@ export function listCauses(snapshot: ClusterSnapshot): readonly Cause[] {
     ...quorumCauses(snapshot),
     ...hosts.flatMap((host) => unreachableCauses(snapshot, host)),
     ...alarmCauses(snapshot),
+    ...encryptionCauses(snapshot),
     ...hosts.flatMap((host) => hostCauses(snapshot, host)),
     ...(getResult(cluster)?.pressure ?? []).flatMap((pressure) => pressureCauses(snapshot, pressure)),
     ...hosts.filter(isNode).flatMap(({ name }) => nodeCauses(snapshot, name)),
@@ -70,14 +72,15 @@ function hostCauses(snapshot: ClusterSnapshot, host: ClusterHost): readonly Caus
       createHostCause('unfinished', host, createFinding('error', 'work', message, { fix }), explains),
     ),
     ...pkiCauses(snapshot, host.name, explains),
-    ...findExpired(snapshot, host, status).map((finding) => createHostCause('expired', host, finding, explains)),
+    ...findExpired(snapshot, host).map((finding) => createHostCause('expired', host, finding, explains)),
     ...diagnoseHost(host.name, status).map((cause) => programCause(snapshot, host, cause)),
   ];
 }
 
 /** An expired CA comes last among the findings, and must be replaced first. The kubelet's certificates stop no other program. */
-function findExpired({ at }: ClusterSnapshot, host: ClusterHost, { certificates }: ProbedHost): readonly Finding[] {
-  const expired = certificates.filter(
+function findExpired(snapshot: ClusterSnapshot, host: ClusterHost): readonly Finding[] {
+  const { at } = snapshot;
+  const expired = listOwnCertificates(snapshot, host.name).filter(
     ({ path, until }) => until < at && path !== kubeletClientFile && path !== kubeletServingFile,
   );
   return expiryFindings(expired, host, at)

@@ -44,9 +44,25 @@ function getMemberRepair(snapshot: ClusterSnapshot, host: string): Repair {
   return { command, fix: `if its disk is not mounted, mount it and reboot; otherwise run \`${command}\`` };
 }
 
+/** What an API server says if its etcd does not respond. */
+const etcdError = /\[-\]etcd|:2379|deadline exceeded/;
+
+/** Whether the host's member has a leader according to its metrics port, but has not answered the comparison. */
+function hasSilentClientPort(snapshot: ClusterSnapshot, host: string): boolean {
+  const { etcdHosts, comparison } = snapshot;
+  const wasAsked = etcdHosts.includes(host) && (comparison.members.length > 0 || etcdHosts.length === 1);
+  const hasAnswered = comparison.members.some(({ name }) => name === host);
+  return wasAsked && !hasAnswered && getHostStatus(snapshot, host)?.etcd?.hasLeader === true;
+}
+
 /** Completes a cause on one host with what the other members show. */
 export function withOtherMembers(snapshot: ClusterSnapshot, host: string, cause: HostCause): HostCause {
   if (cause.kind === 'etcd-data') return { ...cause, ...getMemberRepair(snapshot, host) };
+  if (cause.kind === 'kube-apiserver' && etcdError.test(cause.message) && hasSilentClientPort(snapshot, host)) {
+    const message = `etcd runs, but its client port 2379 gives no answer, so ${cause.message}`;
+    const fix = `check that no firewall on ${host} blocks TCP port 2379, also on the loopback interface: \`iptables -S\`, \`nft list ruleset\``;
+    return { kind: 'etcd', message, fix, isLasting: cause.isLasting };
+  }
   if (cause.kind !== 'etcd' || !isBehind(snapshot.comparison, host)) return cause;
   const command = replaceMemberCommand(host);
   const message = `the member does not follow its leader's log, so ${cause.message}`;

@@ -13,6 +13,7 @@ import { formatCount } from '../../lib/internal.ts';
 import { clockNotSynchronized, endpointUnreachable, kubeletFindings } from '../../roles/verify/internal.ts';
 import { describeStage } from '../rotate-ca/progress.ts';
 import type { HostStatus } from './host-probe.ts';
+import { listOwnCertificates } from './pki-causes.ts';
 import { repositoryKeyFindings } from './repository-key.ts';
 import { type ClusterSnapshot, findFirstExpiry, getHostStatus, type ProbedHost } from './snapshot.ts';
 
@@ -26,7 +27,7 @@ export function hostFindings(snapshot: ClusterSnapshot, host: ClusterHost): read
   return [
     ...(isNode(host) ? nodeFindings(status, host) : []),
     ...clockFindings(status, host.vars.status.clockMs),
-    ...expiryFindings(status.certificates, host, snapshot.at),
+    ...expiryFindings(listOwnCertificates(snapshot, host.name), host, snapshot.at),
     ...renewalFindings({ ...status, schedule }, host, findFirstExpiry(snapshot, host.name)?.days, snapshot.at),
     ...repositoryKeyFindings(status.repositoryKey, snapshot.at),
     ...sysctlFindings(status, host),

@@ -3,10 +3,12 @@
 import { createFinding, type Finding, withHost } from '../../cluster/core/status.ts';
 import { authorityPaths } from '../../kube/certificates/authorities.ts';
 import { findPkiFaults, type PkiFaults } from '../../kube/certificates/comparison.ts';
+import { publicFile } from '../../kube/certificates/pki.ts';
 import { getLeafRepair, getSharedRepair } from '../../kube/certificates/pki-repairs.ts';
 import { staticPods } from '../../kube/control-plane/static-pod.ts';
 import type { Repair } from '../../kube/diagnosis/host-causes.ts';
 import { abbreviateNames, memoizeWeakly } from '../../lib/internal.ts';
+import type { Expiry } from '../../roles/verify/internal.ts';
 import { type ClusterSnapshot, getHostStatus } from './snapshot.ts';
 import type { Cause, Explains } from './symptoms.ts';
 
@@ -39,6 +41,13 @@ export function pkiCauses(snapshot: ClusterSnapshot, host: string, explainsOutag
     ...shared.map((fault) => createCause(fault.name, fault.message, getSharedRepair(node, fault))),
     ...leaves.map((fault) => createCause(fault.leaf.name, fault.message, getLeafRepair(compared, fault))),
   ];
+}
+
+/** Leaves out the certificates that a repair replaces. The expiry of another cluster's CA says nothing about this one. */
+export function listOwnCertificates(snapshot: ClusterSnapshot, host: string): readonly Expiry[] {
+  const { shared = [], leaves = [] } = compareNodes(snapshot).get(host) ?? {};
+  const wrong = [...shared, ...leaves.map(({ leaf }) => leaf)].map(({ name }) => `pki/${publicFile(name)}`);
+  return (getHostStatus(snapshot, host)?.certificates ?? []).filter(({ path }) => !wrong.includes(path));
 }
 
 /** Whether the host's stacked etcd member has a certificate or a CA that cannot work. */

@@ -1,6 +1,8 @@
 import { expect, test } from 'vitest';
 import { formatStatus } from '../../../commands/status/text.ts';
 import type { Program, ProgramFault } from '../../../kube/diagnosis/observe-host.ts';
+import { encryptionFile } from '../../../kube/encryption/config.ts';
+import { encryptionStateProbe } from '../../../kube/encryption/state.ts';
 import { unreachable } from '../../../lib/core/errors.ts';
 import { controlPlanes, inDays, type SnapshotOverrides, statusWith } from './snapshot.ts';
 
@@ -168,4 +170,37 @@ test("a missing drop-in of the kubelet is a note, and after the kubelet's restar
     hosts: { wn01: { missingUnit: { ...missingUnit, isRunning: false } } },
   });
   expect(findings.filter(({ causedBy }) => causedBy === undefined)).toMatchObject([{ ...expected, severity: 'error' }]);
+});
+
+const listAdvised = async (overrides: SnapshotOverrides) =>
+  (await statusWith(overrides)).findings.filter(({ severity, causedBy }) => severity === 'error' && !causedBy);
+
+test("a member's silent client port is the cause of its API server's failed check", async () => {
+  const good = members.filter(({ standing }) => standing === 'good');
+  const state = { hosts: { mn02: withoutApi() }, members: { 2: { healthy: false } } };
+  expect(await listAdvised({ ...state, comparison: { verdict: 'agreed', members: good } })).toMatchObject([
+    {
+      id: 'etcd/mn02',
+      message: expect.stringContaining('port 2379 gives no answer'),
+      mend: expect.stringContaining('firewall'),
+    },
+  ]);
+
+  const answering = members.map((member) => ({ ...member, standing: 'good' as const }));
+  expect(await listAdvised({ ...state, comparison: { verdict: 'agreed', members: answering } })).toMatchObject([
+    { id: 'kube-apiserver/mn02' },
+  ]);
+});
+
+test('another encryption key is the cause of an API server that cannot list the Secrets', async () => {
+  const nodes = controlPlanes.map((name) => {
+    const hash = (name === 'mn02' ? 'b' : 'a').repeat(64);
+    const output = `joined\n- --encryption-provider-config=${encryptionFile}\nsha256 ${hash}\nprivate\nprovider key-1\n`;
+    return { ...encryptionStateProbe().parse(Buffer.from(output)), name, load: undefined };
+  });
+  const faults = [fault('kube-apiserver', 'unhealthy', '[-]informer-sync failed')];
+  const hosts = { mn02: { api: { ready: false, version: undefined }, faults } };
+  expect(await listAdvised({ hosts, encryption: { value: { nodes, stored: undefined } } })).toMatchObject([
+    { id: 'encryption', message: expect.stringContaining('differs between the control-plane nodes') },
+  ]);
 });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import type { ProbedHost } from '../../../commands/status/snapshot.ts';
 import { createCluster, type PkiFiles, readPki, serviceAccountFiles } from '../../support/pki-files.ts';
 import { stubCommands } from '../../support/stub-commands.ts';
-import { controlPlanes, type SnapshotOverrides, statusWith } from './snapshot.ts';
+import { controlPlanes, inDays, type SnapshotOverrides, statusWith } from './snapshot.ts';
 
 const issueNode = createCluster();
 const trees = ['192.168.10.11', '192.168.10.22', '192.168.10.33'].map(issueNode);
@@ -35,6 +35,16 @@ test('a healthy cluster has no finding, and one with another service account key
     exitCode: 2,
     findings: [{ id: 'pki-sa/mn02', area: 'certificate', command: expect.stringContaining('sa.pub sa.key') }],
   });
+});
+
+test("the expiry of another cluster's CA gets no advice", async () => {
+  const certificates = [{ path: 'pki/front-proxy-ca.crt', until: inDays(29) }];
+  const listFixes = async (files: PkiFiles) =>
+    (await statusOf({ mn02: { files, certificates } })).findings.map(({ mend }) => mend);
+  expect(await listFixes({})).toEqual(['npx konverge rotate-ca']);
+  expect(await listFixes({ 'front-proxy-ca.crt': trees[0]?.['ca.crt'] })).toEqual([
+    expect.stringMatching(/^copy from/),
+  ]);
 });
 
 test('the certificate explains a member that is down, but not a stopped runtime', async () => {

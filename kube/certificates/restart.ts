@@ -6,6 +6,7 @@ import type { ApiServer } from '../api/kubectl.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../control-plane/out-of-service.ts';
+import { runRestart } from '../control-plane/restart-outcome.ts';
 import { printStaticPodPid, type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { restartStaticPods, stageManifest } from '../control-plane/static-pod-lifecycle.ts';
 import { assertEtcdCanRestart } from '../etcd/state.ts';
@@ -156,7 +157,7 @@ export function certificatesInUse(consumers: readonly PlannedConsumer[], api: Ap
         await host.run(stageManifest(pod), { stdin: withAnnotation(manifest, stamp), what: `prepare ${pod}` });
       }
       const pods = restarts.map(({ pod }) => pod);
-      await host.run(restartStaticPods(pods, api), { what: `restart ${pods.join(', ')}`, timeout: 600 });
+      await runRestart(host, restartStaticPods(pods, api), { pods, what: `restart ${pods.join(', ')}`, timeout: 600 });
 
       const all = consumers.map(({ name }) => name);
       await host.run(awaitProcesses(all), { what: `wait for ${all.join(', ')}`, timeout: 900 });

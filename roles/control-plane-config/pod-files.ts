@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { type ApiServer, defineProbeKubectl, lessGarbageCollection } from '../../kube/api/kubectl.ts';
 import { withAnnotation } from '../../kube/certificates/restart.ts';
+import { runRestart } from '../../kube/control-plane/restart-outcome.ts';
 import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import {
   parseInterruptedPods,
@@ -76,7 +77,8 @@ export function reloadedPod(pod: StaticPod, { directory }: FileSet, api: ApiServ
       // A modification time in the future would cause a restart in every run.
       const script = sh`touch ${directory}/* || exit 1
 ${restartStaticPod(pod, api)}`;
-      await host.run(script, {
+      await runRestart(host, script, {
+        pods: [pod],
         stdin: withAnnotation(manifest, stamp),
         what: `restart ${pod}`,
         timeout: restartTimeout,

@@ -2,6 +2,7 @@ import { parseDocument } from 'yaml';
 import { z } from 'zod';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { parseFirstDocument } from '../../kube/control-plane/other-static-pods.ts';
+import { runRestart } from '../../kube/control-plane/restart-outcome.ts';
 import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import { restartStaticPod, restartTimeout } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { isProtectedManifest, protectionFlag } from '../../kube/etcd/protection.ts';
@@ -117,7 +118,7 @@ export function staticPod(
     async apply(host, current) {
       const stdin = pod === 'etcd' && isValidManifest(current) ? keepBootstrapFlags(desired, current) : desired;
       const script = lines(keepCopyOfFile(staticPodManifestPath(pod)), restart);
-      await host.run(script, { stdin, what: `restart ${pod}`, timeout: restartTimeout });
+      await runRestart(host, script, { pods: [pod], stdin, what: `restart ${pod}`, timeout: restartTimeout });
     },
   };
 }

@@ -6,6 +6,7 @@ import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
+import { runRestart } from '../../kube/control-plane/restart-outcome.ts';
 import { manifestProbe } from '../../kube/control-plane/static-pod.ts';
 import { restartEtcdWithApiServer, restartTimeout } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { intermediateTag } from '../../kube/etcd/image.ts';
@@ -71,7 +72,8 @@ function etcdImage(api: ApiServer, settings: ClusterSettings, ref: string): Reso
       return from === ref ? [] : [{ path: 'image', from, to: ref }];
     },
     async apply(host, manifest) {
-      await host.run(restartEtcdWithApiServer(api), {
+      await runRestart(host, restartEtcdWithApiServer(api), {
+        pods: ['etcd', 'kube-apiserver'],
         stdin: manifest.replace(imageLine, (_, key: string) => `${key}${ref}`),
         what: `restart etcd on the way to ${minorVersion(stackedEtcdVersion(settings))}`,
         timeout: restartTimeout,

@@ -1,5 +1,6 @@
 import { parseDocument, stringify } from 'yaml';
 import type { ApiServer } from '../../kube/api/kubectl.ts';
+import { runRestart } from '../../kube/control-plane/restart-outcome.ts';
 import { listStaticPods, type StaticPod } from '../../kube/control-plane/static-pod.ts';
 import { restartStaticPods, stagedManifestPath } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { parseEtcdManifestVersion } from '../../kube/etcd/versions.ts';
@@ -92,6 +93,12 @@ trap '' HUP PIPE
 ${prepare}
 kubeadm certs renew all --config "$d/config.yaml" >/dev/null </dev/null || exit 1
 ${restartStaticPods(pods, api, irreversible)}`;
-  await host.run(script, { stdin, what: `restart the control plane at ${settings.version}`, timeout: 900 });
+  await runRestart(host, script, {
+    pods,
+    irreversible,
+    stdin,
+    what: `restart the control plane at ${settings.version}`,
+    timeout: 900,
+  });
   return true;
 }

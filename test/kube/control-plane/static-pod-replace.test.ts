@@ -1,10 +1,13 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { runRestart } from '../../../kube/control-plane/restart-outcome.ts';
 import type { StaticPod } from '../../../kube/control-plane/static-pod.ts';
 import { replaceStaticPods, restartEtcdWithApiServer } from '../../../kube/control-plane/static-pod-lifecycle.ts';
 import { protectionFlag } from '../../../kube/etcd/protection.ts';
+import { asKonvergeError, commandFailed } from '../../../lib/core/errors.ts';
 import { type Script, sh } from '../../../lib/index.ts';
+import { formatFailureLine } from '../../../lib/report/failure.ts';
 import { collectScripts } from '../../support/collect-scripts.ts';
 import { runOn, shells } from '../../support/resource-harness.ts';
 import { createFileTree, rebaseScript, stubCommands } from '../../support/stub-commands.ts';
@@ -88,6 +91,20 @@ advance() { echo "$((now + $1)).00 0" >$root/uptime; }`;
       manifests: [manifest('etcd', 'old'), manifest('kube-apiserver', 'new'), manifest('kube-scheduler', 'new')],
       files: ['manifests'],
     });
+  });
+
+  test.each([
+    [
+      'old',
+      'kube-scheduler did not become healthy; rolled back static-pod kube-apiserver, static-pod kube-scheduler, but not static-pod etcd',
+    ],
+    ['broken', 'kube-scheduler did not become healthy; the rollback failed too'],
+  ])('the headline of a rollback to the image %s says what the host has', async (oldImage, headline) => {
+    const images = { 'kube-scheduler': 'broken' };
+    const { stderr } = await replace({ images, oldImage, irreversible: 'etcd' });
+    const host = { host: 'cp1', run: () => Promise.reject(commandFailed('restart failed', { said: stderr })) };
+    const error = await runRestart(host, sh`:`, { pods: allPods, irreversible: 'etcd' }).catch(asKonvergeError);
+    expect(error && formatFailureLine(error.at({ host: 'cp1' }))).toBe(`cp1: ${headline}`);
   });
 
   test('an interim manifest that a crash has left does not stay when the API server restarts with etcd', async () => {

@@ -1,5 +1,6 @@
 // Takes the admin kubeconfig away from the users that were removed from the vars.
 
+import type { PlaybookUsers } from '../../kube/certificates/playbook-users.ts';
 import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import { adminConf } from '../../kube/paths.ts';
 import { type AnyResource, type Context, type Probe, sh } from '../../lib/index.ts';
@@ -37,7 +38,32 @@ done`,
 export async function removeLeftoverUsers(context: Context, users: readonly string[]): Promise<void> {
   const [recorded, found] = await Promise.all([record.read(context), context.read(adminUsersProbe(users, []))]);
   const leftovers = withoutEntries(recorded, toEntries(users)).map(({ name }) => name);
-  for (const user of leftovers.length === 0 ? found : await removeCopies(context, users, leftovers)) {
+  const forget = (names: readonly string[]): AnyResource => record.drop(toEntries(names));
+  noteRemaining(context, leftovers.length === 0 ? found : await removeCopies(context, users, leftovers, forget));
+}
+
+/** A user keeps the file while `site` or another playbook lists it. */
+export async function removeDroppedUsers(
+  context: Context,
+  users: readonly string[],
+  { dropped, ofOthers, forget }: PlaybookUsers,
+): Promise<void> {
+  if (dropped.length === 0) return;
+  const listed = [...users, ...ofOthers, ...(await record.read(context)).map(({ name }) => name)];
+  const { kept = [], leftovers = [] } = Object.groupBy(dropped, (user) =>
+    listed.includes(user) ? 'kept' : 'leftovers',
+  );
+  await context.ensure(forget(kept));
+  if (leftovers.length === 0) return;
+  const remaining = await removeCopies(context, listed, leftovers, forget);
+  noteRemaining(
+    context,
+    remaining.filter((user) => leftovers.includes(user)),
+  );
+}
+
+function noteRemaining(context: Context, users: readonly string[]): void {
+  for (const user of users) {
     context.note(
       `~${user}/.kube/config grants cluster-admin access, but kubeconfig.users does not list ${user}; list the user, or delete the file`,
       { id: 'kubeconfig-kept' },
@@ -50,6 +76,7 @@ async function removeCopies(
   { check, ensure, note, read }: Context,
   users: readonly string[],
   leftovers: readonly string[],
+  forget: PlaybookUsers['forget'],
 ): Promise<readonly string[]> {
   const [outcomes] = await ensure(leftovers.map((user) => userKubeconfigAbsent(user)));
   const removed = leftovers.filter((_, i) => outcomes[i]?.status !== 'ok');
@@ -64,6 +91,6 @@ async function removeCopies(
   const remaining = (await read(adminUsersProbe(users, leftovers))).filter(
     (user) => !(check && removed.includes(user)),
   );
-  await ensure(record.drop(toEntries(leftovers.filter((user) => !remaining.includes(user)))));
+  await ensure(forget(leftovers.filter((user) => !remaining.includes(user))));
   return remaining;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { adminConf } from '../../../kube/paths.ts';
 import { currentRun } from '../../../lib/core/run.ts';
-import { type Script, sh } from '../../../lib/index.ts';
+import { type Script, sh, tasks } from '../../../lib/index.ts';
 import { kubeconfig } from '../../../roles/kubeconfig/index.ts';
 import { runOn } from '../../support/resource-harness.ts';
 import { runRole } from '../../support/role-machine.ts';
@@ -55,4 +55,24 @@ test('a note says when one playbook takes away the access that another has given
   expect(await listNotes('site', ['ada'])).toEqual([]);
   expect(await listNotes('grant', ['bob'])).toEqual([expect.stringContaining('for ada, which the playbook site')]);
   expect(await listNotes('grant', [])).toEqual([]);
+});
+
+test('without undoDropped, a user loses the file when no playbook lists the user any more', async () => {
+  const { box, shell } = await createHost();
+  async function listAfter(playbook: string, ...uses: string[][]) {
+    currentRun().playbook = playbook;
+    const step = tasks('admins', async ({ use }) => {
+      for (const users of uses) await use(kubeconfig({ users }));
+    });
+    await runRole(box, step);
+    return shell(sh`cd /var/lib/homes && echo */.kube/config`);
+  }
+  const [bob, both] = ['bob/.kube/config\n', 'ada/.kube/config bob/.kube/config\n'];
+  await listAfter('one', ['ada', 'bob']);
+  await listAfter('other', ['bob']);
+  expect(await listAfter('one', [])).toBe(bob);
+
+  // Neither of two uses in a playbook takes away the other's user.
+  expect(await listAfter('other', ['bob'], ['ada'])).toBe(both);
+  expect(await listAfter('other', ['bob'])).toBe(both);
 });

@@ -87,7 +87,14 @@ describe.each(shells)('%s', (shell) => {
 test('the role ensures one resource per user and sends no content from the controller', async () => {
   const cluster = fakeHosts({ hosts: inventory, answer: () => 'no' });
   await cluster.run(kubeconfig({ users: ['root', 'ops'] }), 'mn01');
-  expect(cluster.said()).toEqual(['mn01: command ~root/.kube/config', 'mn01: command ~ops/.kube/config']);
-  expect(cluster.appliedChanges.flatMap((change) => change.ran.map((script) => script.stdin))).toEqual(['', '']);
+  expect(cluster.said()).toEqual([
+    'mn01: record kubeconfig-playbooks (add)',
+    'mn01: command ~root/.kube/config',
+    'mn01: command ~ops/.kube/config',
+  ]);
+  expect(cluster.appliedChanges.slice(1).flatMap((change) => change.ran.map((script) => script.stdin))).toEqual([
+    '',
+    '',
+  ]);
   await expect(cluster.run(kubeconfig({}), 'wn01')).rejects.toThrow(/wn01 is not in .*group.* controlPlane/);
 });

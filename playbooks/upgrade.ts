@@ -144,7 +144,7 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
       ]),
       play('Upgrade the network plugin', controlPlane, [
         // The plugin gets the settings for this kube-proxy.
-        kubeProxyConfig.for(vars.kubeProxyConfig).when((host) => usesKubeProxy(host.vars)),
+        configureKubeProxy(vars),
         ...addons.stages.beforeNetwork,
         ...networkSteps.map(keepNewer),
         ...addons.stages.beforeNetworkReady,
@@ -207,6 +207,13 @@ function etcdMember(vars: RoleVars): ClusterStep {
 function etcdAccess(vars: RoleVars): ClusterStep {
   const step = etcdClient.for((host: ClusterHost) => ({ ...vars.etcdClient(host), renewBelow }));
   return keepNewer(step).when(usesExternalEtcd);
+}
+
+/** Without `kubeadm.repairDrift`, manual edits are left to `site`, so that a refusal cannot interrupt the upgrade. */
+function configureKubeProxy(vars: RoleVars): ClusterStep {
+  return kubeProxyConfig
+    .for((host: ClusterHost) => ({ repairDrift: false, ...vars.kubeProxyConfig(host) }))
+    .when((host) => usesKubeProxy(host.vars));
 }
 
 function helmProgram(vars: RoleVars): ClusterStep {

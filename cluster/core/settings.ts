@@ -76,7 +76,7 @@ export const getDnsAddress = ({ serviceSubnet }: { readonly serviceSubnet: strin
 export const takeOverVars = (vars: { readonly takeOver?: boolean | undefined }): { takeOver?: boolean } =>
   vars.takeOver === true ? { takeOver: true } : {};
 
-/** What was removed from the vars before konverge recorded it is undone only with `kubeadm.repairDrift`. */
+/** What was removed from the vars before konverge recorded it stays only with `kubeadm.repairDrift: false`. */
 export const undoDroppedVars = (vars: {
   readonly kubeadm: { readonly repairDrift?: boolean | undefined };
-}): { undoDropped?: 'recorded' | 'all' } => ({ undoDropped: vars.kubeadm.repairDrift === true ? 'all' : 'recorded' });
+}): { undoDropped?: 'recorded' | 'all' } => ({ undoDropped: vars.kubeadm.repairDrift === false ? 'recorded' : 'all' });

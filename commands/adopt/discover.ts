@@ -41,6 +41,9 @@ function listAffected(name: string, { controlPlane, workers, etcd }: Groups): re
 
 type ListAddresses = (host: string) => readonly string[];
 
+/** Not every setting of the cluster becomes a var, and `site` would take the others for manual edits. */
+const keepsEdits: Setting = { kind: 'setting', path: ['kubeadm', 'repairDrift'], value: false, isRequired: false };
+
 /** Returns the vars files, and a note about each var that a new node does not inherit because of an address. */
 function buildVarsFiles(
   found: ReadonlyMap<string, readonly Found[]>,
@@ -56,8 +59,9 @@ function buildVarsFiles(
     (name) => listAffected(name, groups),
     listAddresses,
   );
+  const byGroup = new Map(placed.groups).set('all', [...(placed.groups.get('all') ?? []), keepsEdits]);
   const files = [
-    ...[...placed.groups].map(([name, list]) => [`group_vars/${name}.yaml`, list] as const),
+    ...[...byGroup].map(([name, list]) => [`group_vars/${name}.yaml`, list] as const),
     ...[...settings].map(
       ([name, list]) =>
         [

@@ -9,7 +9,7 @@ import { hostApiServer, isActingNode, listControlPlanes } from '../control-plane
 import { parseFirstDocument } from '../control-plane/other-static-pods.ts';
 import { discoveryBinding } from '../kubeadm/anonymous-discovery.ts';
 import { buildInitConfig } from '../kubeadm/config.ts';
-import { noteDrift } from '../kubeadm/drift.ts';
+import { describeDrift, objectsSubject } from '../kubeadm/drift.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import {
   describeObject,
@@ -18,6 +18,8 @@ import {
   type KubeObject,
   parseKubeObjects,
 } from '../manifests/kube-object.ts';
+import { type Drift, selectRepairs } from './decision.ts';
+import { awaitsRepair } from './node-state.ts';
 import { buildTarget, isDeclaredElsewhere, listObjectChanges, mayHaveAddedFields } from './object-target.ts';
 import { renderedObjectsProbe } from './rendered-objects.ts';
 import { liveObjectsProbe, type ObjectDrift, restoredObject } from './restored-object.ts';
@@ -30,7 +32,7 @@ interface Objects {
   readonly live: readonly KubeObject[];
 }
 
-/** Restores the objects that differ, or gives a note for each. Only the acting node does so. */
+/** Restores the objects that differ, or reports them. Only the acting node does so. */
 export async function convergeObjects(context: Context, vars: ClusterSettings, editor: CorefileEditor): Promise<void> {
   if (!(await isActingNode(context, vars))) return;
   const api = hostApiServer(context.host, vars);
@@ -40,16 +42,12 @@ export async function convergeObjects(context: Context, vars: ClusterSettings, e
   const found = await findDrift(context, objects, vars, api);
   if (found.some(isDiscoveryOff)) context.note(discoveryNote, { id: 'anonymous-discovery-off' });
   const drifts = found.filter((drift) => !isDiscoveryOff(drift));
-  if (drifts.length === 0) return;
   // kubeadm upgrades kube-proxy and CoreDNS together with the last control-plane node.
-  const versions = await context.read(controlPlaneVersionsProbe(api));
+  const versions = drifts.length === 0 ? [] : await context.read(controlPlaneVersionsProbe(api));
   if (versions.some((version) => version !== vars.version))
     return noteSkipped(context, `not every control-plane node runs ${vars.version}; finish npx konverge upgrade`);
-  if (vars.repairDrift !== true) {
-    for (const { rendered, live, changes } of drifts)
-      noteDrift(context, describeObject(rendered), live === undefined ? 'missing' : changes.map(({ path }) => path));
-    return;
-  }
+  const repairs = await selectRepairs(context, vars.repairDrift, [summarize(context, drifts)]);
+  if (repairs.size === 0) return;
   // Pods need their permissions and configuration first. Restoring those can restart a workload, so it is read again.
   const others = drifts.filter(({ rendered }) => !isWorkload(rendered));
   const rendered = drifts.map((drift) => drift.rendered).filter(isWorkload);
@@ -58,6 +56,21 @@ export async function convergeObjects(context: Context, vars: ClusterSettings, e
   const live = await context.read(liveObjectsProbe(rendered, api));
   const workloads = await findDrift(context, { rendered, live }, vars, api);
   await context.ensure(workloads.map((drift) => restoredObject(drift, vars, api)));
+}
+
+/**
+ * A deleted object may be intended, as kube-proxy with some network plugins. An image from earlier vars stays until the
+ * next upgrade, and a dry run still sees what an earlier role would have changed.
+ */
+function summarize(context: Context, drifts: readonly ObjectDrift[]): Drift {
+  const isOnlyImages = drifts.every(({ changes }) => changes.every(({ path }) => path.endsWith('.image')));
+  return {
+    subject: objectsSubject,
+    problems: drifts.flatMap(({ rendered, live, changes }) =>
+      describeDrift(describeObject(rendered), live === undefined ? 'missing' : changes.map(({ path }) => path)),
+    ),
+    kind: isOnlyImages || awaitsRepair(context, objectsSubject) ? 'remnant' : 'edit',
+  };
 }
 
 const noteSkipped = ({ note }: Context, reason: string): void =>

@@ -3,6 +3,8 @@
 import { type Document, isMap, parse, parseDocument } from 'yaml';
 import { getAtPath, isPlainMap, memoize } from '../../lib/internal.ts';
 import { isSameValue, mergeConfigFields } from '../api/component-config.ts';
+import type { Drift } from '../drift/decision.ts';
+import { describeDrift } from './drift.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -30,6 +32,15 @@ export interface Plan {
   /** The differences that the vars do not explain. `text` corrects them only with `repairDrift`. */
   readonly drift: readonly string[] | 'missing';
 }
+
+/** The `drift` of a text that cannot be parsed. */
+export const invalidSyntax: readonly string[] = ['its syntax'];
+
+export const toDrift = (subject: string, { drift }: Plan): Drift => ({
+  subject,
+  problems: describeDrift(subject, drift),
+  kind: drift === 'missing' || drift === invalidSyntax ? 'damage' : 'edit',
+});
 
 /** Returns the record entries of the fields that the vars set. */
 export const listFieldEntries = (fields: Fields, prefix = ''): readonly { type: string; name: string }[] =>
@@ -65,7 +76,7 @@ export function planConfig(
   if (parseConfig(current) === undefined)
     return {
       text: repairDrift ? (desiredText ?? current) : current,
-      drift: current === '' ? 'missing' : ['its syntax'],
+      drift: current === '' ? 'missing' : invalidSyntax,
     };
   const merged = merge([current, fields]);
   if (desiredText === undefined) return { text: merged, drift: [] };

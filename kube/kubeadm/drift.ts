@@ -1,42 +1,38 @@
 import { posix } from 'node:path';
 import { z } from 'zod';
-import { type Context, type Script, sh } from '../../lib/index.ts';
+import { type Script, sh } from '../../lib/index.ts';
 
 export const repairDrift = z
   .boolean()
   .optional()
-  .describe('undo manual edits of what kubeadm wrote, instead of giving a note; default: false');
+  .describe(
+    'true undoes every manual edit of what kubeadm wrote, false repairs nothing; default: repair damage and new edits, and refuse earlier ones',
+  );
 
-/** Returns the command that runs one kind of repair, also in a project without `repairDrift`. */
+/** Returns the command that runs one kind of repair, whatever the project sets for `repairDrift`. */
 export const repairCommand = (tag: 'kubeadm-files' | 'control-plane-repair' | 'kubeadm-objects'): string =>
   `npx konverge site --tags ${tag} -e kubeadm.repairDrift=true`;
 
-export const restoreFilesFix = "to restore kubeadm's files, set kubeadm.repairDrift: true and run site without --tags";
+export const restoreFilesFix =
+  "to restore kubeadm's files, run site without --tags, and without kubeadm.repairDrift: false";
 
 const listedDifferences = 5;
 
-/**
- * Gives the note for drift that stays because `repairDrift` is off. `subject` is a path, or an object such as
- * `DaemonSet kube-system/kube-proxy`. `differences` names fields without their values, which may be secret.
- */
-export function noteDrift(
-  context: Pick<Context, 'note'>,
-  subject: string,
-  differences: readonly string[] | 'missing',
-): void {
-  const problem = differences === 'missing' ? 'is missing' : `differs from the project${listFields(differences)}`;
-  noteRepairable(context, `${subject} ${problem}`);
-}
+/** The subject of the API objects that kubeadm created. They are recorded together. */
+export const objectsSubject = "kubeadm's objects";
 
-/** `noteDrift` with a message of its own. */
-export function noteRepairable({ note }: Pick<Context, 'note'>, message: string): void {
-  note(`${message}; to let site restore it, set kubeadm.repairDrift: true`, { id: 'kubeadm-drift' });
+/**
+ * Returns the `problems` of a `Drift`. `name` is a path, or an object such as `DaemonSet kube-system/kube-proxy`.
+ * `differences` names fields without their values, which may be secret.
+ */
+export function describeDrift(name: string, differences: readonly string[] | 'missing'): readonly string[] {
+  if (differences === 'missing') return [`${name} is missing`];
+  return differences.length === 0 ? [] : [`${name} differs from the project in ${listFields(differences)}`];
 }
 
 function listFields(fields: readonly string[]): string {
-  if (fields.length === 0) return '';
   const others = fields.length - listedDifferences;
-  return ` in ${fields.slice(0, listedDifferences).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  return `${fields.slice(0, listedDifferences).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
 }
 
 /** Holds what a repair has replaced, including keys. It is beside kubeadm's own backups, which a reset removes. */

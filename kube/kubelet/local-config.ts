@@ -4,15 +4,23 @@ import { type Context, file, type Probe, type Script, service, sh, waitFor, with
 import { roleRecord, rollbackDir, rootFile, type SettingChange, sections, withoutEntries } from '../../lib/internal.ts';
 import { checkKubeletHealth } from '../api/kubectl.ts';
 import { withDiagnosis } from '../diagnosis/host-wait.ts';
+import { type Drift, recordedAsClean, refuseDamage, selectRepairs } from '../drift/decision.ts';
 import { hasJoined } from '../drift/node-state.ts';
 import { type FileContents, listFileSets, printKubeletFiles } from '../kubeadm/component-files.ts';
 import { keptCopy } from '../kubeadm/config-copy.ts';
-import { listDifferences, listFieldEntries, type Plan, parseConfig } from '../kubeadm/config-plan.ts';
-import { noteDrift } from '../kubeadm/drift.ts';
+import { listDifferences, listFieldEntries, type Plan, parseConfig, toDrift } from '../kubeadm/config-plan.ts';
 import type { ClusterSettings } from '../kubeadm/settings.ts';
 import { earlierCopies, finishEarlierRollback } from '../migrations/kubelet-rollback.ts';
 import { oneShot } from '../one-shot.ts';
-import { initMarker, joinMarker, kubeletConf, kubeletService, kubeletConfig as path, resetMarker } from '../paths.ts';
+import {
+  initMarker,
+  joinMarker,
+  kubeconfigFiles,
+  kubeletConf,
+  kubeletService,
+  kubeletConfig as path,
+  resetMarker,
+} from '../paths.ts';
 import { checkPolicyChange, describeLateSettings, type KubeletFiles, printCheckpoints } from './change-checks.ts';
 import { type KubeletCluster, type KubeletDefaults, readKubeletDefaults } from './defaults.ts';
 import { componentFiles, flagsFile, parseFlagsFile, unusedFilesAbsent } from './files.ts';
@@ -29,11 +37,17 @@ interface KubeletSettings extends Pick<ClusterSettings, 'kubelet' | 'kubeletExtr
 /** Only kubeadm reads this file, in an upgrade. */
 const instanceFile = '/var/lib/kubelet/instance-config.yaml';
 
+const filePaths = { text: path, flags: flagsFile, instance: instanceFile } as const;
+
+type FileKey = keyof typeof filePaths;
+
+const fileKeys: readonly FileKey[] = ['text', 'flags', 'instance'];
+
 const record = roleRecord('kubelet-config');
 
 /** Applies the settings to the kubelet of a joined node, and undoes those that the vars no longer have. */
 export async function updateKubelet(context: Context, settings: KubeletSettings): Promise<void> {
-  const { kubelet, kubeletExtraArgs, cluster } = settings;
+  const { kubelet, kubeletExtraArgs, cluster, repairDrift } = settings;
   const [current, recorded = [], defaults] = await Promise.all([
     readLocalConfig(context),
     cluster && record.read(context),
@@ -45,15 +59,19 @@ export async function updateKubelet(context: Context, settings: KubeletSettings)
     ...Object.keys(kubeletExtraArgs).map((name) => ({ type: 'flag', name })),
   ];
   // A new node gets the record too, because kubeadm is about to give it these settings.
-  await context.ensure(cluster && record.add(entries), defaults?.cached);
+  const isNew = cluster !== undefined && current === undefined;
+  await context.ensure(
+    cluster && record.add(entries),
+    isNew && recordedAsClean(repairDrift, [...Object.values(filePaths), ...kubeconfigFiles]),
+    defaults?.cached,
+  );
   if (current === undefined) return;
 
   const leftovers = withoutEntries(recorded, entries);
-  const plans = planFiles(context.host.name, settings, { current, defaults, leftovers });
-  await reportDrift(context, settings, current, plans);
-  if (!isUsable({ text: plans.config.text, flags: plans.flags.text })) {
-    context.note(`the kubelet's settings were not applied, because ${path} or ${flagsFile} cannot be read`);
-    return;
+  const plans = await planRepairs(context, settings, { current, defaults, leftovers });
+  if (!isUsable({ text: plans.text.text, flags: plans.flags.text })) {
+    const problem = `the kubelet's settings were not applied, because ${path} or ${flagsFile} cannot be read`;
+    return refuseDamage([problem], 'run `npx konverge site`, which restores both with the kubeadm of the node');
   }
 
   await applyPlans(context, settings, current, plans);
@@ -68,29 +86,34 @@ async function readLocalConfig({ ensure, read }: Context): Promise<LocalConfig |
   return read(localConfigProbe);
 }
 
-/** Names the manual edits that stay, and keeps a copy of those that are about to be replaced. */
-async function reportDrift(
-  context: Context,
-  { repairDrift }: KubeletSettings,
-  current: LocalConfig,
-  plans: Plans,
-): Promise<void> {
-  const files = [
-    { name: path, text: current.text, plan: plans.config },
-    { name: flagsFile, text: current.flags, plan: plans.flags },
-    { name: instanceFile, text: current.instance, plan: plans.instance },
-  ];
-  for (const { name, text, plan } of files) {
-    if (plan.drift.length === 0) continue;
-    if (repairDrift !== true) noteDrift(context, name, plan.drift);
-    else if (plan.text !== text) await context.ensure(keptCopy(posix.basename(name), text));
-  }
+/** Decides which drift the plans repair, and keeps a copy of each file that has such drift. */
+async function planRepairs(context: Context, settings: KubeletSettings, observation: Observation): Promise<Plans> {
+  const { repairDrift } = settings;
+  const { current, defaults } = observation;
+  const unrepaired = planFiles(context.host.name, settings, observation, new Set());
+  if (defaults === undefined) return unrepaired;
+
+  const drifts = fileKeys.map((key) => classifyDrift(key, unrepaired[key], repairDrift));
+  const repairs = await selectRepairs(context, repairDrift, drifts);
+  if (repairs.size === 0) return unrepaired;
+
+  const repaired = fileKeys.filter((key) => repairs.has(filePaths[key]));
+  await context.ensure(repaired.map((key) => keptCopy(posix.basename(filePaths[key]), current[key])));
+  return planFiles(context.host.name, settings, observation, repairs);
+}
+
+function classifyDrift(key: FileKey, plan: Plan, repairDrift: boolean | undefined): Drift {
+  const drift = toDrift(filePaths[key], plan);
+  // The kubelet works without that file, so its loss fails no node.
+  if (key === 'instance' && repairDrift === false) return { ...drift, kind: 'edit' };
+  // kubeadm has chosen it by whether systemd-resolved was active at the time.
+  return String(plan.drift) === 'resolvConf' ? { ...drift, kind: 'remnant' } : drift;
 }
 
 const isUsable = ({ text, flags }: KubeletFiles): boolean =>
   parseConfig(text) !== undefined && parseFlagsFile(flags) !== undefined;
 
-type Plans = Readonly<Record<'config' | 'flags' | 'instance', Plan>>;
+type Plans = Readonly<Record<FileKey, Plan>>;
 
 interface Observation {
   readonly current: LocalConfig;
@@ -100,18 +123,19 @@ interface Observation {
 
 function planFiles(
   nodeName: string,
-  { kubelet, kubeletExtraArgs, repairDrift }: KubeletSettings,
+  { kubelet, kubeletExtraArgs }: KubeletSettings,
   { current, defaults, leftovers }: Observation,
+  repairs: ReadonlySet<string>,
 ): Plans {
-  const input = (key: 'text' | 'flags' | 'instance', type?: string) => ({
+  const input = (key: FileKey, type?: string) => ({
     current: current[key],
     defaults: defaults?.[key],
     leftovers: leftovers.filter((entry) => entry.type === type).map(({ name }) => name),
-    repairDrift,
+    repairDrift: repairs.has(filePaths[key]),
   });
   const hasInstance = defaults !== undefined && defaults.instance !== '';
   return {
-    config: planKubeletConfig(input('text', 'field'), kubelet, current.hasSystemdResolvConf),
+    text: planKubeletConfig(input('text', 'field'), kubelet, current.hasSystemdResolvConf),
     flags: planKubeletFlags(input('flags', 'flag'), kubeletExtraArgs, nodeName),
     instance: hasInstance ? planKubeletConfig(input('instance'), {}, true) : { text: current.instance, drift: [] },
   };
@@ -123,7 +147,7 @@ async function applyPlans(
   current: LocalConfig,
   plans: Plans,
 ): Promise<void> {
-  const desired = { text: plans.config.text, flags: plans.flags.text };
+  const desired = { text: plans.text.text, flags: plans.flags.text };
   const changes = listChanges(current, desired);
   if (changes.length > 0) {
     const error = checkPolicyChange(current.checkpoints, current, desired);

@@ -1,7 +1,14 @@
 // Decides what the kubelet's files must contain.
 
 import { isOmittedDefault } from '../api/component-config.ts';
-import { type Difference, type Plan, type PlanInput, parseConfig, planConfig } from '../kubeadm/config-plan.ts';
+import {
+  type Difference,
+  invalidSyntax,
+  type Plan,
+  type PlanInput,
+  parseConfig,
+  planConfig,
+} from '../kubeadm/config-plan.ts';
 import { criSocket } from '../paths.ts';
 import { parseFlagsFile, withFlags } from './files.ts';
 import { systemdResolvConf } from './resolver.ts';
@@ -48,7 +55,7 @@ export function planKubeletFlags(
   const desiredText = withFlags(defaults, flags);
   const parsed = parseFlagsFile(current) && parseFlagsFile(merged);
   if (parsed === undefined)
-    return { text: repairDrift ? desiredText : current, drift: current === '' ? 'missing' : ['its syntax'] };
+    return { text: repairDrift ? desiredText : current, drift: current === '' ? 'missing' : invalidSyntax };
 
   const desired = parseFlagsFile(desiredText)?.values ?? new Map<string, string>();
   const { values, hasOtherLines } = parsed;

@@ -1,7 +1,7 @@
 // A disabled BuildKit stays installed, but keeps no proxy password that was removed from the vars.
 
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
-import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
+import { type UndoDropped, undoesUnrecorded, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
 import { type AnyResource, absent, type Context, edit, type Probe, service, sh } from '../../lib/index.ts';
 import { rollbackDir, sections, undoRecord, withQuery } from '../../lib/internal.ts';
 import { proxyFile, unitName, unitPath } from './paths.ts';
@@ -56,7 +56,7 @@ async function removeLeftovers(context: Context, { proxy, stop }: BuildkitVars, 
 
   if (hasCopies) await ensure(absent(copies, { recursive: true }));
   if (!hasProxyFile) return;
-  if (scope !== 'all' && recorded.length === 0) {
+  if (!undoesUnrecorded(context, scope) && recorded.length === 0) {
     note(`${proxyFile} may have a password that was removed from the vars; ${unrecordedFix}`, { id: unrecordedNoteId });
     return;
   }

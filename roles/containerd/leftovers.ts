@@ -1,7 +1,7 @@
 // Removes the registries and passwords that were removed from the vars.
 
 import { configPath } from '../../kube/containerd/directories.ts';
-import { type UndoDropped, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
+import { type UndoDropped, undoesUnrecorded, unrecordedFix, unrecordedNoteId } from '../../kube/host/leftovers.ts';
 import { type AnyResource, type Context, command, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { named, type RecordEntry, undoRecord, withoutEntries, withQuery } from '../../lib/internal.ts';
 import { registryFolder } from './config.ts';
@@ -43,7 +43,7 @@ async function removeLeftoverRegistries(
   const leftoverEntries = withoutEntries(recorded, toEntries(files));
   const leftoverPaths = present.filter((path) => !files.some(({ id }) => id === path));
   const removable = leftoverPaths.filter(
-    (path) => scope === 'all' || leftoverEntries.some(({ name }) => name === path),
+    (path) => undoesUnrecorded(context, scope) || leftoverEntries.some(({ name }) => name === path),
   );
 
   for (const path of leftoverPaths.filter((each) => !removable.includes(each))) {

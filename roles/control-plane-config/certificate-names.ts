@@ -2,7 +2,8 @@
 
 import { isIP } from 'node:net';
 import { parseValidCertificate } from '../../kube/certificates/pem.ts';
-import { noteDrift } from '../../kube/kubeadm/drift.ts';
+import { selectRepairs } from '../../kube/drift/decision.ts';
+import { describeDrift } from '../../kube/kubeadm/drift.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { apiServerCertFile } from '../../kube/paths.ts';
 import type { Context } from '../../lib/index.ts';
@@ -37,11 +38,11 @@ interface Names {
 }
 
 /** Returns the recorded names that were removed from the vars. A domain name without a record is drift. */
-export function findLeftoverNames(
-  context: Pick<Context, 'note'>,
+export async function findLeftoverNames(
+  context: Context,
   { repairDrift, dnsDomain, serviceSubnet }: ClusterSettings,
   { certificate, wanted, recorded }: Names,
-): readonly string[] {
+): Promise<readonly string[]> {
   // kubeadm always adds the names and the address of the Service `kubernetes`.
   const serviceNames = ['', '.default', '.default.svc', `.default.svc.${dnsDomain}`].map((end) => `kubernetes${end}`);
   const kept = new Set([...wanted, ...serviceNames].map(normalize));
@@ -51,12 +52,13 @@ export function findLeftoverNames(
   const unknown = listDnsNames(certificate).filter(
     (name) => name.includes('.') && isUnwanted(name) && !leftovers.map(normalize).includes(name),
   );
-  if (repairDrift === true) return [...leftovers, ...unknown];
-  if (unknown.length > 0)
-    noteDrift(
-      context,
-      apiServerCertFile,
-      unknown.map((name) => `the name ${name}`),
-    );
-  return leftovers;
+  const problems = describeDrift(
+    apiServerCertFile,
+    unknown.map((name) => `the name ${name}`),
+  );
+  // It may be the name of a removed node, or of an earlier endpoint.
+  const repairs = await selectRepairs(context, repairDrift, [
+    { subject: apiServerCertFile, problems, kind: 'remnant' },
+  ]);
+  return repairs.size > 0 ? [...leftovers, ...unknown] : leftovers;
 }

@@ -7,9 +7,11 @@ import { listStaticPods } from '../../kube/control-plane/static-pod.ts';
 import { finishedRestart } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { readWithDiagnosis } from '../../kube/diagnosis/host-wait.ts';
 import { apiServerPrograms } from '../../kube/diagnosis/observe-host.ts';
+import { undoesEdits } from '../../kube/drift/decision.ts';
 import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { assertSafeEncryptionChange } from '../../kube/encryption/node-setup.ts';
 import { buildInitConfig, listNodeAddresses } from '../../kube/kubeadm/config.ts';
+import { objectsSubject } from '../../kube/kubeadm/drift.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { apiStateProbe } from '../../kube/kubeadm/state.ts';
 import { assertKubeletsVerifiable } from '../../kube/kubelet/serving-trust.ts';
@@ -56,7 +58,7 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   if (state === undefined) return;
   const { certificate } = state;
   const wanted = listSans(findClusterConfiguration(config));
-  const leftovers = findLeftoverNames(context, vars, { certificate, wanted, recorded });
+  const leftovers = await findLeftoverNames(context, vars, { certificate, wanted, recorded });
   const updated = updateStoredConfig(state, config, leftovers);
   await assertKubeletsVerifiable(context, state.pods.get('kube-apiserver'), api);
   await assertSafeEncryptionChange(context, state.pods.get('kube-apiserver'), vars.decrypts === true);
@@ -71,7 +73,8 @@ async function configureControlPlane(context: Context, vars: z.output<typeof con
   await restartChangedPods(context, vars, state);
   const isStoring = updated !== state.stored && (await isActingNode(context, vars));
   if (isStoring) {
-    if (vars.repairDrift !== true && addonImages(state.stored) !== addonImages(updated)) {
+    const hasOtherImages = addonImages(state.stored) !== addonImages(updated);
+    if (hasOtherImages && !(await undoesEdits(context, vars.repairDrift, objectsSubject))) {
       context.note('CoreDNS and kube-proxy get their new image at the next upgrade');
     }
     await ensure(configMapEntry('kubeadm-config', 'ClusterConfiguration', updated, api));

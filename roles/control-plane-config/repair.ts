@@ -7,17 +7,19 @@ import { restartKubelet } from '../../kube/control-plane/back-off.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { listStaticPods, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import {
+  previousManifestPath,
   stagedManifestPath,
   stageManifest,
   staticPodHealthCheck,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
+import { type Drift, selectRepairs } from '../../kube/drift/decision.ts';
 import { duplicateManifestsProbe } from '../../kube/drift/duplicate-manifests.ts';
 import { exitUnlessRepairable, planRepair } from '../../kube/drift/node-state.ts';
 import { addProtection } from '../../kube/etcd/protection.ts';
 import { diagnoseFix } from '../../kube/etcd/repairs.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
 import { buildInitConfig } from '../../kube/kubeadm/config.ts';
-import { keepCopyOfFile, noteDrift } from '../../kube/kubeadm/drift.ts';
+import { describeDrift, keepCopyOfFile } from '../../kube/kubeadm/drift.ts';
 import { type ClusterSettings, clusterShape } from '../../kube/kubeadm/settings.ts';
 import { manifestsDir } from '../../kube/paths.ts';
 import {
@@ -64,11 +66,8 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
     return fields.length === 0 ? [] : { pod, desired, fields, isMissing: current === '' };
   });
   if (differing.length === 0) return;
-  if (vars.repairDrift !== true) {
-    // The rolling restart corrects the flags of the other two in any project.
-    for (const { pod, fields, isMissing } of differing)
-      if (isMissing || pod === 'etcd' || pod === 'kube-apiserver')
-        noteDrift(context, staticPodManifestPath(pod), isMissing ? 'missing' : fields);
+  if (vars.repairDrift === false) {
+    await selectRepairs(context, false, differing.flatMap(toUnrepairedDrift));
     return;
   }
   const stillDown = await read(
@@ -88,18 +87,35 @@ async function repairPods(context: Context, vars: ClusterSettings): Promise<void
   if (stillDown.length > 0) await context.ensure(waitForApiServer(host.name, api));
 }
 
+interface DifferingPod {
+  readonly pod: StaticPod;
+  readonly fields: readonly string[];
+  readonly isMissing: boolean;
+}
+
+/** The rolling restart corrects flags in any project, and always can for the controller manager and the scheduler. */
+function toUnrepairedDrift({ pod, fields, isMissing }: DifferingPod): readonly Drift[] {
+  if (!isMissing && pod !== 'etcd' && pod !== 'kube-apiserver') return [];
+  const subject = staticPodManifestPath(pod);
+  const problems = describeDrift(subject, isMissing ? 'missing' : fields);
+  return [{ subject, problems, kind: isMissing ? 'damage' : 'edit' }];
+}
+
 /** An API server whose etcd has no quorum is not ready, but its manifest is not the cause. */
 const livenessCheck = (pod: StaticPod, api: ApiServer): Script =>
   pod === 'kube-apiserver'
     ? lines(defineProbeKubectl(api), sh`k get --raw '/livez?exclude=etcd'`)
     : staticPodHealthCheck(pod, api);
 
-/** Lists the pods that have no manifest, or that are not healthy within `seconds`. */
+/**
+ * Lists the pods that have no manifest, or that are not healthy within `seconds`. A pod whose restart was interrupted gets
+ * its previous manifest instead (`finishedRestart`), because the vars may be what it has failed with.
+ */
 function downPodsProbe(pods: readonly StaticPod[], api: ApiServer, seconds?: number): Probe<readonly StaticPod[]> {
   const checks = pods.map((pod) => {
     const isHealthy = sh`( ${livenessCheck(pod, api)} ) >/dev/null 2>&1`;
     const check = seconds === undefined ? isHealthy : poll(isHealthy, { seconds });
-    return sh`{ { [ -s ${staticPodManifestPath(pod)} ] && ${check}; } || echo ${pod}; } &`;
+    return sh`{ { [ -s ${staticPodManifestPath(pod)} ] && { [ -f ${previousManifestPath(pod)} ] || ${check}; }; } || echo ${pod}; } &`;
   });
   return {
     script: concurrentProbe(named('down-static-pods', lines(exitUnlessRepairable, ...checks, sh`wait`))),

@@ -2,11 +2,12 @@ import { waitForApiServer, waitForStackedEtcd } from '../../kube/api/waits.ts';
 import { controlPlaneTarget, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { isOutOfService, returnToService, takeOutOfService } from '../../kube/control-plane/out-of-service.ts';
 import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { type Drift, selectRepairs } from '../../kube/drift/decision.ts';
 import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { assertSafeEtcdManifestChange } from '../../kube/etcd/stacked-version.ts';
 import { assertEtcdCanRestart } from '../../kube/etcd/state.ts';
 import { fileSetResources } from '../../kube/kubeadm/component-files.ts';
-import { noteDrift } from '../../kube/kubeadm/drift.ts';
+import { describeDrift } from '../../kube/kubeadm/drift.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { type Context, pkg, type Script } from '../../lib/index.ts';
 import {
@@ -34,11 +35,17 @@ export async function restartChangedPods(
   { protectEtcd = false, restartEtcd }: RestartOptions = {},
 ): Promise<void> {
   const { pods } = state;
+  const compared = [...pods].filter(
+    ([pod, { desired }]) => desired !== '' && !awaitsRepair(context, staticPodManifestPath(pod)),
+  );
+  const updated = compared.filter(([, manifests]) => hasOtherSettings(manifests)).map(([pod]) => pod);
+  const drifts = compared.filter(([pod]) => !updated.includes(pod)).map((entry) => findStructureDrift(...entry));
+  const repairs = await selectRepairs(context, vars.repairDrift, drifts);
   const outdated = await restoreFilesInUse(context, vars, state);
   const changed = [...pods].flatMap(([pod, { current, desired }]) => {
     const isForced = protectEtcd && lacksProtection(pod, current);
-    const manifest =
-      desired !== '' && (isForced || needsManifest(context, vars, pod, { current, desired })) ? desired : undefined;
+    const needsManifest = isForced || updated.includes(pod) || repairs.has(staticPodManifestPath(pod));
+    const manifest = desired !== '' && needsManifest ? desired : undefined;
     return manifest !== undefined || outdated.includes(pod) ? { pod, manifest } : [];
   });
   if (changed.length === 0) {
@@ -63,21 +70,18 @@ export async function restartChangedPods(
   await returnToService(context, vars);
 }
 
-/** Any project restores a pod's settings. Another structure, such as a second container, needs `repairDrift`. */
-function needsManifest(
-  context: Context,
-  vars: ClusterSettings,
-  pod: StaticPod,
-  { current, desired }: Manifests,
-): boolean {
-  const path = staticPodManifestPath(pod);
-  if (current === desired || awaitsRepair(context, path)) return false;
-  const isComparable = current === '' || isValidManifest(current);
-  if (isComparable && podChanges(current, desired).length > 0) return true;
-  const fields = identityChanges(current, desired).map((change) => change.path);
-  if (isComparable && fields.length === 0) return false;
-  if (vars.repairDrift !== true) noteDrift(context, path, fields);
-  return vars.repairDrift === true;
+/** Any project restores a pod's settings. */
+const hasOtherSettings = ({ current, desired }: Manifests): boolean =>
+  current !== desired && (current === '' || isValidManifest(current)) && podChanges(current, desired).length > 0;
+
+/** Another structure, such as a second container, is a manual edit. */
+function findStructureDrift(pod: StaticPod, { current, desired }: Manifests): Drift {
+  const subject = staticPodManifestPath(pod);
+  if (current === desired) return { subject, problems: [], kind: 'edit' };
+  const fields = isValidManifest(current)
+    ? identityChanges(current, desired).map(({ path }) => path)
+    : ['its structure'];
+  return { subject, problems: describeDrift(subject, fields), kind: 'edit' };
 }
 
 /** `manifest` is undefined if only the pod's files were restored. */

@@ -5,6 +5,8 @@ import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { fileExistsProbe } from '../../kube/api/record.ts';
 import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { clusterDns } from '../../kube/drain/obstacles.ts';
+import { planRepair } from '../../kube/drift/node-state.ts';
+import { objectsSubject } from '../../kube/kubeadm/drift.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { markerDir } from '../../kube/paths.ts';
 import { type AnyResource, absent, badInput, type Context, defineRole } from '../../lib/index.ts';
@@ -95,6 +97,7 @@ async function applyPart(context: Context, vars: CorednsVars, earlier: readonly 
     const api = hostApiServer(host, vars);
     const rollout = { api, findWorkloads: () => [clusterDns], ignoreAdmissionErrors: vars.ignoreAdmissionErrors };
     await ensure(withAdmissionCheck(part.resource(api), context, rollout));
+    if (!isManaged) planRepair(context, objectsSubject);
   }
   if (healthy === undefined && check && findInitCandidate(context, vars) === host.name) {
     await ensure(planned('coredns', part.id, [{ path: part.plannedChange }]));

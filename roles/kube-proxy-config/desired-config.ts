@@ -16,11 +16,12 @@ const defaultsProbe = kubeadmOutputProbe(
 interface Options {
   /** Without it, the fields are only merged. */
   readonly podSubnet?: string | undefined;
-  readonly repairDrift?: boolean | undefined;
 }
 
 interface DesiredConfig {
-  readonly plan: (current: string) => Plan;
+  readonly plan: (current: string, repairDrift?: boolean) => Plan;
+  /** Whether kubeadm's defaults are known. Otherwise the plan finds no drift. */
+  readonly isComparable: boolean;
   /** These update the host's record, before and after the change. */
   readonly before: readonly (AnyResource | false)[];
   readonly after: AnyResource | false;
@@ -30,10 +31,15 @@ interface DesiredConfig {
 export async function readDesiredConfig(
   context: Context,
   fields: Readonly<Record<string, unknown>>,
-  { podSubnet, repairDrift }: Options,
+  { podSubnet }: Options,
 ): Promise<DesiredConfig> {
   if (podSubnet === undefined)
-    return { plan: (current) => ({ text: mergeConfigFields(current, fields), drift: [] }), before: [], after: false };
+    return {
+      plan: (current) => ({ text: mergeConfigFields(current, fields), drift: [] }),
+      isComparable: false,
+      before: [],
+      after: false,
+    };
   const [recorded, output] = await Promise.all([record.read(context), context.read(defaultsProbe)]);
   if (output.error !== '') context.note(`kube-proxy's settings were not compared with kubeadm's: ${output.error}`);
   const printed = output.text.split(/^---\n/m).find((document) => /^kind: KubeProxyConfiguration$/m.test(document));
@@ -41,8 +47,9 @@ export async function readDesiredConfig(
   const entries = listFieldEntries(fields);
   const leftovers = withoutEntries(recorded, entries);
   return {
-    plan: (current) =>
+    plan: (current, repairDrift) =>
       planConfig({ current, defaults, leftovers: leftovers.map(({ name }) => name), repairDrift }, fields),
+    isComparable: defaults !== undefined,
     before: [record.add(entries), output.cached],
     after: defaults !== undefined && record.drop(leftovers),
   };

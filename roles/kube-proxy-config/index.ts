@@ -3,8 +3,11 @@ import { ignoreAdmissionErrors, withAdmissionCheck } from '../../kube/api/admiss
 import type { ApiServer } from '../../kube/api/kubectl.ts';
 import { waitForRollout } from '../../kube/api/waits.ts';
 import { hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { selectRepairs } from '../../kube/drift/decision.ts';
+import { planRepair } from '../../kube/drift/node-state.ts';
 import { keptCopy } from '../../kube/kubeadm/config-copy.ts';
-import { noteDrift } from '../../kube/kubeadm/drift.ts';
+import { toDrift } from '../../kube/kubeadm/config-plan.ts';
+import { objectsSubject } from '../../kube/kubeadm/drift.ts';
 import { clusterShape } from '../../kube/kubeadm/settings.ts';
 import { kubeProxyPresent } from '../../kube/network/kube-proxy.ts';
 import { type AnyResource, type Context, defineRole, KonvergeError } from '../../lib/index.ts';
@@ -39,15 +42,6 @@ export const kubeProxyConfig = defineRole({
     await context.ensure(desired.before);
     if (!isActing) return;
     const api = hostApiServer(context.host, vars);
-    const config = withAdmissionCheck(
-      kubeProxyConfigured((text) => desired.plan(text).text, api),
-      context,
-      {
-        api,
-        findWorkloads: () => [{ kind: 'DaemonSet', namespace: 'kube-system', name: 'kube-proxy' }],
-        ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
-      },
-    );
     const state = await context.read(kubeProxyProbe(api));
     const unchanged = { changed: () => false };
     const ready = waitForRollout(
@@ -56,14 +50,24 @@ export const kubeProxyConfig = defineRole({
     );
     if (state === undefined || state.isUnfinished) {
       const present = kubeProxyPresent(kubeProxy, api, required);
-      if (present.diff(await context.read(present.probe), unchanged).length > 0) await context.ensure(present, ready);
+      if (present.diff(await context.read(present.probe), unchanged).length > 0) {
+        await context.ensure(present, ready);
+        planRepair(context, objectsSubject);
+      }
     }
     if (state === undefined) return;
-    const { drift } = desired.plan(state.config);
-    if (drift.length > 0) {
-      if (vars.repairDrift === true) await context.ensure(keptCopy('kube-proxy', state.config));
-      else noteDrift(context, 'config.conf of ConfigMap kube-system/kube-proxy', drift);
-    }
+    const drift = toDrift('config.conf of ConfigMap kube-system/kube-proxy', desired.plan(state.config));
+    const isRepaired = desired.isComparable && (await selectRepairs(context, vars.repairDrift, [drift])).size > 0;
+    if (isRepaired) await context.ensure(keptCopy('kube-proxy', state.config));
+    const config = withAdmissionCheck(
+      kubeProxyConfigured((text) => desired.plan(text, isRepaired).text, api),
+      context,
+      {
+        api,
+        findWorkloads: () => [{ kind: 'DaemonSet', namespace: 'kube-system', name: 'kube-proxy' }],
+        ignoreAdmissionErrors: vars.ignoreAdmissionErrors,
+      },
+    );
     if (config.diff(state, unchanged).length > 0) {
       await context.ensure(config);
       await awaitRollout(context, ready, state, api);

@@ -4,9 +4,9 @@ import { apiObjectsProbe, systemObjectPath } from '../../kube/api/api-get.ts';
 import { isSameStoredConfig, removeConfigFields } from '../../kube/api/component-config.ts';
 import { type ApiServer, defineKubectl, patchConfigMap } from '../../kube/api/kubectl.ts';
 import { type ControlPlaneAccess, hostApiServer, isActingNode } from '../../kube/control-plane/nodes.ts';
+import { selectRepairs } from '../../kube/drift/decision.ts';
 import { keptCopy } from '../../kube/kubeadm/config-copy.ts';
-import { listFieldEntries, parseConfig, planConfig } from '../../kube/kubeadm/config-plan.ts';
-import { noteDrift } from '../../kube/kubeadm/drift.ts';
+import { listFieldEntries, parseConfig, planConfig, toDrift } from '../../kube/kubeadm/config-plan.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
 import { type KubeletCluster, readKubeletDefaults } from '../../kube/kubelet/defaults.ts';
 import { kubeadmKubeletFields } from '../../kube/kubelet/local-config.ts';
@@ -47,14 +47,13 @@ export async function storeSharedFields(context: Context, vars: Settings): Promi
     current: isReadable ? removeConfigFields(current, Object.fromEntries(unshared)) : current,
     defaults: defaults && removeConfigFields(defaults.text, hostFacts),
     leftovers: leftovers.map(({ name }) => name),
-    repairDrift,
   };
-  const { text, drift } = planConfig(input, fields, isHarmlessField);
-  const hasDrift = drift.length > 0;
-  if (hasDrift && repairDrift !== true) noteDrift(context, 'ConfigMap kube-system/kubelet-config', drift);
+  const drift = toDrift('ConfigMap kube-system/kubelet-config', planConfig(input, fields, isHarmlessField));
+  const isRepaired = defaults !== undefined && (await selectRepairs(context, repairDrift, [drift])).size > 0;
+  const { text } = planConfig({ ...input, repairDrift: isRepaired }, fields, isHarmlessField);
   const isChanged = text !== current && !(isReadable && isSameStoredConfig(text, current));
   await context.ensure(
-    isChanged && [hasDrift && repairDrift === true && keptCopy('kubelet-config', current), storedConfig(text, api)],
+    isChanged && [isRepaired && keptCopy('kubelet-config', current), storedConfig(text, api)],
     defaults && record.drop(leftovers),
   );
 }

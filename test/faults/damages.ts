@@ -8,7 +8,7 @@ export interface Damage {
   readonly resource: string;
   /** Runs as root on the host. Must work after any earlier damage. */
   readonly command: string;
-  /** Set if another damage can undo it, so that it needs a round of its own. */
+  /** Set if it and another damage affect each other, so that it needs a round of its own. */
   readonly isAlone?: boolean;
 }
 
@@ -76,7 +76,11 @@ export const damages: readonly Damage[] = [
     'static-pod kube-controller-manager',
     `sed -i '/--use-service-account-credentials/d' ${manifests}/kube-controller-manager.yaml`,
   ),
-  settings('certificate kube-apiserver', 'rm -f /etc/kubernetes/pki/apiserver.crt'),
+  // While this repair is pending, `--check` does not predict the changes of kubeadm-join.
+  {
+    ...controlPlane('kubeadm-files')('kubeadm-certificate apiserver', 'rm -f /etc/kubernetes/pki/apiserver.crt'),
+    isAlone: true,
+  },
   any('kube-images')('images Kubernetes', withoutImage('coredns')),
   // containerd pulls this image again as soon as a pod starts.
   { ...any('kube-images')('images Kubernetes', withoutImage('pause')), isAlone: true },

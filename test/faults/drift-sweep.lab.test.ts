@@ -118,7 +118,7 @@ describe.skipIf(checkout !== undefined)('afterwards', () => {
     const findCommand = () => statusOf(shape).status.findings[0]?.command;
     const args = ['--tags', 'control-plane-repair', ...repair];
     await expect.poll(findCommand, { timeout: 180_000 }).toBe(`npx konverge site ${args.join(' ')}`);
-    const noted = site('--tags', 'control-plane-repair');
+    const noted = site('--tags', 'control-plane-repair', '-e', 'kubeadm.repairDrift=false');
     expect([changed(noted), noted.stdout]).toEqual([
       [],
       expect.stringContaining(`differs from the project in --${marker}`),

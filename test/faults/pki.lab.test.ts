@@ -141,7 +141,7 @@ it('site starts the member whose deleted certificate it has issued again', async
   await crashIntoBackOff('etcd');
 
   const kubelet = ssh(node, 'pidof kubelet');
-  expectSuccess('site', site('-e', 'kubeadm.repairDrift=true'));
+  expectSuccess('site', site());
   expect(ssh(node, 'pidof kubelet')).not.toBe(kubelet);
   expect(findCauses()).toEqual([]);
   save();
@@ -175,8 +175,9 @@ it('a service account key of its own is never overwritten by site, but by the co
   await expect.poll(() => runStatus().status.apiServers.every(({ ready }) => ready), { timeout: 120_000 }).toBe(true);
   expect(logIn()).toContain('Unauthorized');
 
-  const run = site('--tags', 'kubeadm-files', '-e', 'kubeadm.repairDrift=true');
-  expect([changed(run), run.stdout]).toEqual([[], expect.stringContaining('"kubeadm-key-differs"')]);
+  const run = site('--tags', 'kubeadm-files');
+  expect(changed(run)).toEqual([]);
+  expect(run.failures).toMatchObject([{ host: node, error: { id: 'kubeadm-key-differs' } }]);
 
   expectRepair('sa.key differ from those of mn01, mn02');
   expect(logIn()).toContain('system:serviceaccount:default:default');

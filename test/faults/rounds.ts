@@ -27,11 +27,11 @@ export async function planRounds(seed: number, size = 7): Promise<readonly (read
   );
 }
 
-/** Returns the first damage of each role, assigned to the last of these hosts to which it applies. */
+/** Returns the first damage of each role that can share a round, assigned to the last of these hosts to which it applies. */
 export function oneOfEachRole(names: readonly HostName[]): readonly AppliedDamage[] {
   const roles = damages.map(({ resource }) => resource.split(' ')[0]);
   return damages
-    .filter((_, index) => roles.indexOf(roles[index]) === index)
+    .filter(({ isAlone }, index) => isAlone !== true && roles.indexOf(roles[index]) === index)
     .flatMap((damage) =>
       names
         .filter((name) => damage.hosts.includes(name))

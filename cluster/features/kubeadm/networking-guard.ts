@@ -22,12 +22,12 @@ peek ${`https://${address}:${vars.cluster.apiPort}${systemObjectPath('ConfigMap'
 });
 
 /**
- * Refuses other subnets or another DNS domain than the cluster has. `repairDrift` would otherwise give them to the kubelets
+ * Refuses other subnets or another DNS domain than the cluster has. The repair of drift would otherwise give them to the kubelets
  * and to kube-proxy, before the role control-plane-config refuses them.
  */
 export const networkingGuard: Guard<ClusterVars> = {
   async check({ hosts, read }) {
-    if (!hosts.some(({ vars }) => vars.kubeadm.repairDrift === true)) return [];
+    if (hosts.every(({ vars }) => vars.kubeadm.repairDrift === false)) return [];
     const problems = hosts
       .filter((host) => isControlPlane(host) && host.state !== 'leaving')
       .map(async (host) => {

@@ -83,7 +83,7 @@ test('a worker gets no control-plane roles or ports', async () => {
       requirements.etcdDataDir: unset
     preflight, firewalld
       ports: -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp -2379/tcp -2380/tcp -2381/tcp
-    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
+    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
       not run
     kubelet-config
       step: node"
@@ -139,7 +139,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.eviction: unset
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
+    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
       not run
     leftovers
       wanted: []

@@ -48,15 +48,13 @@ test('each certificate that cannot work is issued again, with a copy and one res
   const shared = await inPki(printShared);
   await inPki(sh`for name in ${leaves}; do ${newKey} "$name.key"; done; cp apiserver.key /etc/wrong.key`);
 
-  const noted = await converge();
-  expect(noted).toMatchObject({
-    changes: [],
-    notes: leaves.map((name) => expect.stringMatching(`${name}.key does not match .*repairDrift: true`)),
-  });
+  await expect(converge({ repairDrift: false })).rejects.toThrow(
+    new RegExp(leaves.map((name) => `${name}.key does not match`).join('.*')),
+  );
 
-  const { changes } = await converge(repair, true);
+  const { changes } = await converge({}, true);
   expect(changes.map((change) => /^kubeadm-certificate (.*): reissue/.exec(change)?.[1])).toEqual(leaves);
-  expect((await converge(repair)).changes).toEqual(changes);
+  expect((await converge()).changes).toEqual(changes);
   expect(await inPki(sh`cat /etc/calls`)).toBe('try-restart kubelet.service');
   expect(await converge(repair)).toMatchObject({ changes: [], notes: [] });
 
@@ -73,30 +71,28 @@ test('the only control-plane node keeps a peer certificate that lacks its addres
   expect(await converge(repair)).toMatchObject({ changes: [], notes: [] });
 });
 
-test('a wrong CA signs nothing and stays, and the other CAs still issue their certificates', async () => {
+test('a node with a wrong CA fails before any change', async () => {
   const { converge, inPki } = await createNode();
   await inPki(sh`for name in ca apiserver etcd/peer; do ${newKey} "$name.key"; done; rm ../admin.conf`);
-  const printKept = sh`cat ca.* apiserver.*; ls ..`;
+  const printKept = sh`cat ca.* apiserver.* etcd/peer.* /etc/calls; ls ..`;
   await inPki(sh`mkdir -p ../tmp`);
   const kept = await inPki(printKept);
 
-  expect(await converge(repair)).toMatchObject({
-    changes: [expect.stringMatching(/^kubeadm-certificate etcd\/peer: .*restart kubelet$/)],
-    notes: [
-      expect.stringMatching(/ca.key does not match .*from a backup/),
-      expect.stringMatching(/apiserver.key .*repair its CA first/),
-    ],
+  await expect(converge()).rejects.toMatchObject({
+    message: expect.stringContaining('ca.key does not match'),
+    details: { id: 'kubeadm-key-differs', fix: expect.stringContaining('from a backup') },
   });
   expect(await inPki(printKept)).toBe(kept);
 });
 
-test('with an external CA, a certificate that cannot work only gets a note', async () => {
+test('with an external CA, a healthy node passes, and a certificate that cannot work fails it', async () => {
   const { converge, inPki } = await createNode();
-  await inPki(sh`rm ca.key && ${newKey} apiserver.key`);
+  await inPki(sh`rm ca.key front-proxy-ca.key etcd/ca.key`);
+  expect((await converge()).changes).toEqual([]);
 
-  expect(await converge(repair)).toMatchObject({
-    changes: [],
-    notes: [expect.stringContaining('ca.key is missing'), expect.stringContaining('from your CA')],
+  await inPki(sh`${newKey} apiserver.key`);
+  await expect(converge()).rejects.toMatchObject({
+    details: { id: 'kubeadm-damage', fix: expect.stringContaining('from your CA') },
   });
 });
 

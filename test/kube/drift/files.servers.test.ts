@@ -28,8 +28,10 @@ test('kubeconfigs and certificates are restored without an API server, but no CA
 kubeadm init phase certs all --config /etc/config && kubeadm init phase kubeconfig all --config /etc/config --kubeconfig-dir /etc/kubernetes &&
 cd /etc/kubernetes && rm super-admin.conf kubelet.conf pki/front-proxy-client.key && echo '<html>' >>admin.conf &&
 sed -i 's|server: .*|server: https://localhost:1\n    insecure-skip-tls-verify: true|' scheduler.conf`);
-  const noted = await run();
-  expect([noted.changes, noted.notes.length]).toEqual([[], 4]);
+  await expect(run({ repairDrift: false })).rejects.toThrow(/front-proxy-client.key is missing.*kubeadm-damage/);
+  await expect(run()).rejects.toThrow(
+    /^\S+scheduler.conf differs .* in server, insecure-skip-tls-verify;.*kubeadm-drift/,
+  );
   const changes = [
     'kubeadm-certificate front-proxy-client: /etc/kubernetes/pki/front-proxy-client.key, restart kubelet',
     'kubeadm-kubeconfig /etc/kubernetes/admin.conf: content',
@@ -43,6 +45,9 @@ sed -i 's|server: .*|server: https://localhost:1\n    insecure-skip-tls-verify: 
   expect((await run({ ...repair, apiPort: (await freePorts(1))[0] })).changes).toEqual([]);
   await shell(sh`rm /etc/kubernetes/pki/ca.key /etc/kubernetes/admin.conf`);
   expect(await run(repair)).toMatchObject({ changes: [], notes: [expect.stringContaining('ca.key is missing; copy')] });
+  await shell(sh`mkdir /etc/kubernetes/manifests
+echo '    - --cluster-signing-key-file=/etc/kubernetes/pki/ca.key' >/etc/kubernetes/manifests/kube-controller-manager.yaml`);
+  await expect(run()).rejects.toThrow(/ca.key is missing.*kubeadm-key-missing/);
 });
 
 test("a worker's kubelet.conf is restored, but not during a join or for an endpoint that does not respond", async () => {
@@ -51,7 +56,8 @@ test("a worker's kubelet.conf is restored, but not during a join or for an endpo
   await box.put(joinMarker, '');
   expect(await run(repair)).toMatchObject({ changes: [], notes: [] });
   await shell(sh`rm ${joinMarker}`);
-  expect((await run(repair)).changes).toHaveLength(1);
+  await expect(run({ repairDrift: false })).rejects.toThrow(`${kubeletConf} is missing`);
+  expect((await run()).changes).toHaveLength(1);
   expect(await shell(sh`kubectl --kubeconfig ${kubeletConf} config view --minify`)).toContain(
     `:${settings.endpointPort}`,
   );
@@ -61,7 +67,22 @@ test("a worker's kubelet.conf is restored, but not during a join or for an endpo
     notes: [expect.stringContaining('differs in server, but stays')],
   });
   await shell(sh`rm ${caFile}`);
-  await expect(run(repair)).rejects.toThrow("lost the cluster's CA certificate");
+  await expect(run(repair)).rejects.toThrow(`${caFile} is missing`);
+});
+
+test('by default, an edit of a kubeconfig that a run has found clean is undone', async () => {
+  const { box, shell, run } = await joinedNode('workers');
+  await box.put(caFile, caPem);
+  await run();
+  expect(await run()).toMatchObject({ changes: [], notes: [] });
+
+  const edit = sh`sed -i 's|server: .*|&\n    tls-server-name: api|' ${kubeletConf}`;
+  await shell(edit);
+  expect((await run()).changes).toEqual([`kubeadm-kubeconfig ${kubeletConf}: tls-server-name, restart kubelet`]);
+
+  await shell(edit);
+  expect(await run({ repairDrift: false })).toMatchObject({ changes: [], notes: [expect.stringContaining('differs')] });
+  await expect(run()).rejects.toThrow('kubeadm-drift');
 });
 
 test('a copy of a manifest is found, unless it is hidden or has another pod', async () => {

@@ -37,9 +37,9 @@ case $* in *--kubeconfig-dir*) sed -i s/192.0.2.1:/127.0.0.1:/ "$word"/*.conf ;;
     async run(this: void, run: (context: Context) => Promise<void>, check = false) {
       const role = defineRole({ name: 'drift', vars: z.object({}), run });
       const { appliedChanges, notes } = await hosts.run(role({}), 'cp1', { check });
-      const changes = appliedChanges.map(
-        ({ name, changes: list }) => `${name}: ${list.map(({ path }) => path).join(', ')}`,
-      );
+      const changes = appliedChanges
+        .filter(({ name }) => !name.startsWith('record '))
+        .map(({ name, changes: list }) => `${name}: ${list.map(({ path }) => path).join(', ')}`);
       return { changes, notes, details: JSON.stringify(appliedChanges.map((change) => change.changes)) };
     },
   };

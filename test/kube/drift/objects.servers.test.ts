@@ -73,7 +73,8 @@ for phase in 'upload-config all' bootstrap-token 'addon all'; do kubeadm init ph
   await api.call('PATCH', path('ConfigMap', 'kube-proxy'), { data: { 'kubeconfig.conf': 'x' } });
   await api.call('PATCH', path('ConfigMap', 'coredns'), { data: { Corefile: '.:53 {\n}\n' } });
   const kept = [expect.stringContaining('another Corefile'), expect.stringContaining('--user system:anonymous')];
-  const noted = await run();
+  await expect(run()).rejects.toThrow(/Service kube-system\/kube-dns is missing.*kubeadm-drift/);
+  const noted = await run({ repairDrift: false });
   expect(noted.changes).toEqual([]);
   expect(noted.notes).toHaveLength(7);
   expect(noted.notes).toContainEqual(expect.stringMatching(/^Service kube-system\/kube-dns is missing.*repairDrift/));
@@ -96,4 +97,13 @@ for phase in 'upload-config all' bootstrap-token 'addon all'; do kubeadm init ph
     spec: { replicas: 5, template: restarted },
   });
   expect(await node.shell(sh`cat /etc/kubernetes/tmp/konverge-replaced/DaemonSet-*`)).toContain('"hostPID": true');
+
+  // A cluster of an earlier release keeps its images until the next upgrade, although the vars name others.
+  const otherImage = await run({ dns: { imageTag: 'v1.11.1' } });
+  expect(otherImage.changes).toEqual([]);
+  expect(otherImage.notes).toContainEqual(expect.stringMatching(/coredns differs .*\.image;/));
+
+  expect(await run()).toMatchObject({ changes: [], notes: kept });
+  await api.call('DELETE', path('Service', 'kube-dns'));
+  expect((await run()).changes).toEqual(['kubeadm-object Service kube-system/kube-dns: create']);
 });

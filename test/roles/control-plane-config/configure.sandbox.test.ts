@@ -4,6 +4,7 @@ import { fakeHosts, type RunResult, type TestHosts } from '../../../entries/test
 import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { adminPaths } from '../../../kube/endpoint/backend-state.ts';
 import { buildInitConfig } from '../../../kube/kubeadm/config.ts';
+import { tasks } from '../../../lib/index.ts';
 import { findLeftoverNames, listedNames, toEntries } from '../../../roles/control-plane-config/certificate-names.ts';
 import { controlPlaneConfig } from '../../../roles/control-plane-config/index.ts';
 import { clusterInput, clusterSettings, controlPlanes } from '../../support/cluster-settings.ts';
@@ -93,12 +94,16 @@ const onEveryHaproxy = (action: string): readonly string[] =>
   ['mn02', 'mn01', 'mn03'].map((name) => `${name}: command ${action} haproxy backend mn02`);
 
 describe('control-plane-config', () => {
+  // The certificate's names, and the manifests.
+  const recordedAsClean = ['mn02: record kubeadm-drift (add)', 'mn02: record kubeadm-drift (add)'];
+
   test('changes nothing on an up-to-date node', async () => {
-    expect((await runRole({})).said()).toEqual([]);
+    expect((await runRole({})).said()).toEqual(recordedAsClean);
   });
 
   test('restarts a changed pod while the node is out of the load balancers', async () => {
     expect((await runRole({ desired: ', --v=3' })).said()).toEqual([
+      ...recordedAsClean,
       ...onEveryHaproxy('drain'),
       'mn02: static-pod kube-scheduler',
       'mn02: gate the API server of mn02 is ready',
@@ -131,19 +136,22 @@ test('enables a backend that is still drained after an interrupted restart', asy
   expect((await runRole({ drained: true })).said()).toContainEqual(expect.stringContaining('enable haproxy backend'));
 });
 
-test('a recorded name that was removed from the vars is a leftover, and an unknown domain name only with repairDrift', () => {
+test('a recorded name that was removed from the vars is a leftover, and an earlier unknown one only with repairDrift', async () => {
   const notes: string[] = [];
-  const find = (recorded: string[], repairDrift = false) =>
-    findLeftoverNames({ note: (text) => void notes.push(text) }, clusterSettings({ repairDrift }), {
-      certificate,
-      wanted: ['mn01', 'fd00::1'],
-      recorded: toEntries(recorded),
+  async function find(recorded: string[], repairDrift?: boolean) {
+    let leftovers: readonly string[] = [];
+    const found = { certificate, wanted: ['mn01', 'fd00::1'], recorded: toEntries(recorded) };
+    const step = tasks('names', async (context) => {
+      leftovers = await findLeftoverNames(context, clusterSettings({ repairDrift }), found);
     });
+    notes.push(...(await fakeHosts({ hosts: inventory, answer: () => '' }).run(step, 'mn01')).notes);
+    return leftovers;
+  }
   const dropped = ['K8s-api.example', '10.0.0.240'];
-  expect(find([...dropped, 'mn01', 'fd00:0::1', 'kubernetes.default', '10.96.0.1'])).toEqual(dropped);
+  expect(await find([...dropped, 'mn01', 'fd00:0::1', 'kubernetes.default', '10.96.0.1'])).toEqual(dropped);
   expect(listedNames(certificate, [...dropped, 'other.example', '10.0.0.1'])).toEqual(dropped);
-  expect(find([], true)).toEqual(['k8s-api.example']);
-  expect(find([])).toEqual([]);
+  expect(await find([], true)).toEqual(['k8s-api.example']);
+  expect(await find([])).toEqual([]);
   expect(notes).toEqual([
     expect.stringContaining('apiserver.crt differs from the project in the name k8s-api.example'),
   ]);

@@ -20,10 +20,7 @@ async function repair(pod: string, current: string, { down = pod, hasData = true
     hosts: inventory,
     answer: (name, script) => (script.includes('/var/lib/etcd/member') ? (hasData ? 'yes' : '') : answer(name, script)),
   });
-  const { appliedChanges, notes } = await hosts.run(
-    controlPlaneRepair(clusterInput({ repairDrift: true, ...vars })),
-    'mn01',
-  );
+  const { appliedChanges, notes } = await hosts.run(controlPlaneRepair(clusterInput(vars)), 'mn01');
   return { changed: appliedChanges.filter(({ status }) => status === 'changed').map(({ name }) => name), notes };
 }
 
@@ -41,11 +38,10 @@ test('a pod that is healthy, or down with the right manifest, is left alone', as
   expect((await repair('etcd', manifest())).changed).toEqual([]);
 });
 
-test('without repairDrift, a missing manifest only gets a note', async () => {
-  expect(await repair('etcd', '', { vars: { repairDrift: false } })).toEqual({
-    changed: [],
-    notes: [expect.stringMatching(/etcd.yaml is missing.*kubeadm.repairDrift/)],
-  });
+test('with repairDrift: false, a missing manifest fails the node', async () => {
+  await expect(repair('etcd', '', { vars: { repairDrift: false } })).rejects.toThrow(
+    /etcd.yaml is missing.*kubeadm-damage/,
+  );
 });
 
 test.each([

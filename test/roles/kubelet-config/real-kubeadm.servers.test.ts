@@ -48,29 +48,54 @@ test.each(['1.29.4', '1.34.3'])('the files of kubeadm %s are no drift, and are r
   expect((await node.apply()).notes).toEqual([]);
   const kubeadmRuns = await node.log('kubeadm');
   await node.shell(sh`rm ${configFile} ${flagsFile}`);
-  expect((await node.apply()).notes.join()).toContain(`${configFile} is missing`);
+  await expect(node.apply({ repairDrift: false })).rejects.toThrow(`${configFile} is missing`);
   expect(await node.actions()).toEqual([]);
-  await node.apply({ repairDrift: true });
+  await node.apply();
   expect(await node.observe()).toEqual(node.original);
   expect(await node.actions()).toEqual(['restart']);
   expect(await node.log('kubeadm')).toBe(kubeadmRuns);
 });
 
-test('dropped settings are undone, and a manual edit only with repairDrift', async () => {
+test('dropped settings are undone, and an earlier edit only with repairDrift', async () => {
   const node = await createNode();
   await node.shell(sh`echo 'maxPods: 7' >>${configFile}`);
   const edited = await node.observe();
-  await node.apply({ kubelet: { readOnlyPort: 10_255 }, kubeletExtraArgs: { v: '4' } });
+  await expect(node.apply()).rejects.toThrow(/differs from the project in maxPods;.*kubeadm-drift/);
+  await node.apply({ kubelet: { readOnlyPort: 10_255 }, kubeletExtraArgs: { v: '4' }, repairDrift: false });
   expect(await node.observe()).toMatchObject({
     config: { readOnlyPort: 10_255 },
     flags: expect.arrayContaining(['--v=4']),
   });
-  expect((await node.apply()).notes).toEqual([expect.stringContaining('differs from the project in maxPods;')]);
+  expect((await node.apply({ repairDrift: false })).notes).toEqual([
+    expect.stringContaining('differs from the project in maxPods;'),
+  ]);
   expect(await node.observe()).toEqual(edited);
   await node.apply({ repairDrift: true });
   expect(await node.observe()).toEqual(node.original);
   expect(await node.shell(sh`cat ${copiesDir}/config.yaml.*`)).toContain('maxPods: 7');
   expect(await node.actions()).toHaveLength(3);
+});
+
+test.each(['has found the node clean', 'has preceded the join'])(
+  'an edit is undone after a run that %s',
+  async (when) => {
+    const node = await createNode();
+    const isNew = when.includes('join');
+    if (isNew) await node.shell(sh`mv ${configFile} ${kubeletConf} /etc/`);
+    await node.apply();
+    if (isNew) await node.shell(sh`mv /etc/config.yaml ${configFile} && mv /etc/kubelet.conf ${kubeletConf}`);
+    expect(await node.actions()).toEqual([]);
+
+    await node.shell(sh`echo 'maxPods: 7' >>${configFile}`);
+    await node.apply();
+    expect(await node.observe()).toEqual(node.original);
+  },
+);
+
+test('a kubelet whose settings cannot be read or restored fails its host', async () => {
+  const node = await createNode();
+  await node.shell(sh`echo '[' >${configFile}`);
+  await expect(node.apply({ cluster: undefined, kubelet: { maxPods: 7 } })).rejects.toThrow('were not applied');
 });
 
 test('a kubelet that exits after its first health check is rolled back', async () => {

@@ -68,11 +68,12 @@ describe('the ConfigMap kubelet-config', () => {
   const own = `${shared}resolvConf: /run/systemd/resolve/resolv.conf\n`;
   const cluster = { version: '1.34.3', podSubnet: '10.244.0.0/16', serviceSubnet: '10.96.0.0/12' };
 
-  test.each<[string, boolean, string[], string[]]>([
+  test.each<[string, boolean | undefined, string[], string[]]>([
     [own, true, [], []],
     [`${shared}maxPods: 7\n`, false, [], ['differs from the project in maxPods']],
     [`${shared}maxPods: 7\n`, true, [shared], []],
-    ['', false, [], ['is missing']],
+    ['', undefined, [shared], []],
+    [own, undefined, [], []],
     ['', true, [shared], []],
   ])('%j with repairDrift %s', async (kubelet, repairDrift, written, notes) => {
     const answer = answerBeforeChanges({

@@ -9,7 +9,6 @@ const configMap = JSON.stringify({ data: { ClusterConfiguration: JSON.stringify(
 async function check(cluster: object, response = configMap) {
   const vars = clusterVars.parse({
     cluster: { ...networking, ...cluster },
-    kubeadm: { repairDrift: true },
     versions: { kubernetes: '1.34.3' },
   });
   const hosts = ['mn01', 'mn02'].map((name) => ({ name, address: '192.0.2.1', groups: ['controlPlane'], vars }));

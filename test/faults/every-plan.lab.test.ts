@@ -29,7 +29,14 @@ const varsAt = (version: string) => ({
   backup: { directory: backups },
 });
 
-const older: Shape = { controlPlane: ['mn01'], workers: ['wn01'], vars: varsAt(kubernetes.previousPatch) };
+/** The etcd image of that patch release has no etcdutl. */
+const withEtcdutl = { kubeadm: { ...overrides.kubeadm, etcdImage: { imageTag: '3.6.5-0' } } };
+
+const older: Shape = {
+  controlPlane: ['mn01'],
+  workers: ['wn01'],
+  vars: { ...varsAt(kubernetes.previousPatch), ...withEtcdutl },
+};
 const current: Shape = { ...older, vars: varsAt(kubernetes.default) };
 const promoted: Shape = { ...current, controlPlane: ['mn01', 'wn01'], workers: [] };
 const alone: Shape = { ...current, workers: [] };

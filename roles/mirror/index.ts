@@ -4,7 +4,9 @@ import { manifestKinds, rootFile } from '../../lib/internal.ts';
 
 const mirrorVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
-  port: fields.port.describe('HTTP port; all content is verified by signature or sha256'),
+  port: fields.port.describe(
+    'HTTP port; files are verified by signature or sha256, but images that are pulled by tag are not',
+  ),
 });
 
 const config = '/etc/nginx/konverge-mirror.conf';

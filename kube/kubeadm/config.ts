@@ -2,7 +2,6 @@ import { hash, X509Certificate } from 'node:crypto';
 import { stringify } from 'yaml';
 import { type Script, sh } from '../../lib/index.ts';
 import { isAtLeast, isDualStack, memoize } from '../../lib/internal.ts';
-import { rejectsCgroupDriver } from '../kubelet/cgroup-driver.ts';
 import { criSocket } from '../paths.ts';
 import { listFileVolumes, type MountingComponent } from './component-files.ts';
 import { withNodeMask } from './node-masks.ts';
@@ -187,7 +186,8 @@ export function buildInitConfig(input: InitInput): string {
   const { kubeProxy } = input.settings;
   // kubeadm stores this document in the cluster, and every node that joins starts from it.
   const kubelet = input.settings.sharedKubelet ?? input.settings.kubelet;
-  const driver = rejectsCgroupDriver(input.settings.version) ? {} : { cgroupDriver: 'systemd' };
+  // The kubelet asks containerd 2 for the driver, and upstream plans to remove the field. Until then, kubeadm fills it in.
+  const driver = isAtLeast(input.settings.version, '1.38') ? {} : { cgroupDriver: 'systemd' };
   const documents = [
     initConfiguration(input),
     clusterConfiguration(input),

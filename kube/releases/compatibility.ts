@@ -35,12 +35,12 @@ const noteIfUnknown = (kubernetes: string): Pick<VersionProblem, 'severity'> =>
 
 /**
  * Checks containerd against its upstream support matrix. A version outside the matrix is refused only if the kubelet cannot
- * use it: it needs CRI v1, which containerd has since 1.6. Until Kubernetes 1.38 it also works with containerd 1.x (KEP-4033).
+ * use it: it needs CRI v1, which containerd has since 1.6. Before Kubernetes 1.39 it also works with containerd 1.x (KEP-4033).
  */
 export function checkContainerdVersion({ kubernetes, containerd }: Versions): VersionProblem[] {
   const defaults = findDefaults(kubernetes)?.set;
   const target = `Kubernetes ${minorVersion(kubernetes)}`;
-  const required = isAtLeast(kubernetes, '1.38') ? '2.0' : '1.6';
+  const required = isAtLeast(kubernetes, '1.39') ? '2.0' : '1.6';
   if (defaults !== undefined && !isAtLeast(containerd, required)) {
     const message = `${containerd} is too old for ${target}, which needs ${required} or later`;
     return [{ component: 'containerd', message, fix: suggest(defaults.containerd), ...noteIfUnknown(kubernetes) }];

@@ -5,7 +5,6 @@ import { restartLeftovers } from '../../kube/control-plane/static-pod-lifecycle.
 import { keepAnonymousDiscoveryOff } from '../../kube/kubeadm/anonymous-discovery.ts';
 import { patchesDir, writeUpgradePatches } from '../../kube/kubeadm/patches.ts';
 import type { ClusterSettings } from '../../kube/kubeadm/settings.ts';
-import { removeStoredCgroupDriver } from '../../kube/kubelet/cgroup-driver.ts';
 import { removeStoredResolver } from '../../kube/kubelet/resolver.ts';
 import { etcdManifest, markerDir, upgradeMarker } from '../../kube/paths.ts';
 import {
@@ -139,7 +138,7 @@ ${attempt.prepare}
 ${writeUpgradePatches(settings)}
 ${removeStoredResolver(settings)}
 skip=${skipped.join(',')}
-${attempt.step === 'node' ? upgrade : lines(removeStoredCgroupDriver(settings.version), keepAnonymousDiscoveryOff(upgrade))}
+${attempt.step === 'node' ? upgrade : keepAnonymousDiscoveryOff(upgrade)}
 ${hasPhases ? upgradeKubeProxy(api) : sh``}
 rm -f ${restartLeftovers} ${upgradeMarker}
 tail -n 5 "$log"

@@ -85,8 +85,8 @@ export function checkHost(state: HostUpgradeState, vars: UpgradePreflightVars): 
       fix: `free ${state.etcd + reservedMiB - state.free} MiB; backups from earlier upgrades are in /etc/kubernetes/tmp`,
     }),
     ...checkKubelet(state, vars),
-    // KEP-4033: the kubelet then requires the RuntimeConfig call of CRI, which containerd has since 2.0.
-    ...problemIf(containerd.startsWith('1.') && isAtLeast(version, '1.38'), {
+    // KEP-4033: the kubelet of 1.39 is announced to require the RuntimeConfig call of CRI, which containerd has since 2.0.
+    ...problemIf(containerd.startsWith('1.') && isAtLeast(version, '1.39'), {
       message: `Kubernetes ${version} needs containerd 2`,
       fix: 'set versions.containerd to a 2.x release',
     }),

@@ -49,7 +49,7 @@ test.each<[string, Versions, string, Outputs, Partial<Vars>, RegExp]>([
     /kube-apiserver 1\.33\.1 would not start with --cloud-config/,
   ],
   ['cgroup v1', allAt('1.34.6'), '1.35.1', { host: ['cgroup tmpfs'] }, {}, /kubelet 1\.35\.1 .*cgroup v1/],
-  ['containerd 1', allAt('1.37.2'), '1.38.0', { etcd: '3.7.0' }, { containerd: '1.7.24' }, /needs containerd 2/],
+  ['containerd 1', allAt('1.38.0'), '1.39.0', { etcd: '3.7.0' }, { containerd: '1.7.24' }, /needs containerd 2/],
   ['a cAdvisor flag', allAt('1.36.4'), '1.37.2', { etcd: '3.6.8', host: ['flag containerd'] }, {}, /removed in 1\.37/],
   ['a pin that kubeadm cannot start', allAt('1.35.6'), '1.36.1', {}, pin('3.5.32-0'), /etcd 3\.5\.32 would not start/],
   ['a pin that downgrades etcd', allAt('1.34.3'), '1.35.1', { etcd: '3.6.5' }, pin('3.5.32-0'), /downgraded/],
@@ -92,7 +92,7 @@ test.each<[string, string, string, Outputs, Partial<Vars>]>([
   ['etcd that needs the intermediate release', '1.33.6', '1.34.3', { etcd: '3.5.21' }, {}],
   ['the same before 3.7', '1.36.4', '1.37.2', { etcd: '3.6.8' }, {}],
   ['a pinned etcd 3.5 before 1.36', '1.34.3', '1.35.1', { etcd: '3.5.21' }, pin('3.5.21-0')],
-  ['containerd 1 before 1.38', '1.35.6', '1.36.1', {}, { containerd: '1.7.24' }],
+  ['containerd 1 before 1.39', '1.37.4', '1.38.0', { etcd: '3.7.0' }, { containerd: '1.7.24' }],
   [
     'cgroup v1 that the kubelet allows',
     '1.34.6',

@@ -1,4 +1,3 @@
-import { rejectsCgroupDriver } from '../../../../kube/kubelet/cgroup-driver.ts';
 import { criSocket } from '../../../../kube/paths.ts';
 import type { Problem } from '../../../../lib/index.ts';
 import { getAtPath, getOwn, isDualStack, networkContains, splitNetworks } from '../../../../lib/internal.ts';
@@ -293,27 +292,11 @@ export const findFlagConflict = (
 ): string | undefined =>
   getOwn(reservedFlags[name], flag)?.unless?.(value, vars) === true ? undefined : findReservedFlag(name, flag);
 
-/** Only a note, because the catalogue does not confirm the requirements of that version. */
-function checkCgroupDriver(vars: ClusterVars): readonly Problem[] {
-  const hasGate = getAtPath(vars.kubeadm.kubelet, ['featureGates', 'LegacyCgroupDriverFallback']) === true;
-  if (hasGate || !rejectsCgroupDriver(vars.versions.kubernetes)) return [];
-
-  const message = 'from Kubernetes 1.38, a kubelet with this setting does not start';
-  const fix = 'remove it, and run `npx konverge site` before you change versions.kubernetes';
-  return [
-    ['kubeadm', 'kubelet', 'cgroupDriver'],
-    ['kubeadm', 'kubeletExtraArgs', 'cgroup-driver'],
-  ]
-    .filter((path) => getAtPath(vars, path) === 'systemd')
-    .map((path) => ({ path, message, fix, severity: 'note' }));
-}
-
 /** Checks that no extra flag or field contradicts the configuration that konverge manages. */
 export const checkReservedFlags: ClusterCheck = (hosts) => {
   const controlPlanes = listControlPlanes(hosts);
-  const problems = checkEach(hosts, (vars) => [
-    ...checkCgroupDriver(vars),
-    ...Object.entries(reservedFlags).flatMap(([name, table]) =>
+  const problems = checkEach(hosts, (vars) =>
+    Object.entries(reservedFlags).flatMap(([name, table]) =>
       Object.entries(table).flatMap(([flag, { why, fix, unless, severity }]): readonly Problem[] => {
         const path = ['kubeadm', name, ...flag.split('.')];
         const value = getAtPath(vars, path);
@@ -323,7 +306,7 @@ export const checkReservedFlags: ClusterCheck = (hosts) => {
         return [{ path, message: note, fix, severity: 'note' }];
       }),
     ),
-  ]);
+  );
   const byName = new Map(problems.length === 0 ? [] : hosts.map((host) => [host.name, host]));
   return problems.filter(({ host: hostName = '', path }) => {
     const host = byName.get(hostName);

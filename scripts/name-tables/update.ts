@@ -34,7 +34,7 @@ export function withChanges(list: NameList, changes: NameTable<string>): NameLis
   return Object.fromEntries(byType.map(([type, group]) => [type, group.map(format).join(' ')]));
 }
 
-const wrap = (names: string): string => (names.match(/\S.{0,106}(?= |$)/g) ?? []).join('\n      ');
+const wrap = (names: string): string => (names.match(/\S.{0,110}(?= |$)/g) ?? []).join('\n      ');
 
 /** Returns the text of upstream-names.ts. */
 export function formatNameLists(lists: Readonly<Record<string, NameList>>, newestMinor: number): string {

@@ -51,6 +51,7 @@ export { closingSteps } from '../cluster/features/upgrade/closing-steps.ts';
 export { checkDownloads, stageDownloads, unusedDownloadsStep } from '../cluster/features/upgrade/download-steps.ts';
 export { drainGateStep, etcdIntermediateStep, workerPlays } from '../cluster/features/upgrade/index.ts';
 export { keepInstalled, keepNewer } from '../cluster/features/upgrade/keep-installed.ts';
+export { registryRedirectsStep } from '../cluster/features/upgrade/registry-redirects.ts';
 export { upgradeStages } from '../cluster/features/upgrade/stages.ts';
 export { containerRuntimeSteps, listSkippedHosts, verifyStep } from '../cluster/node-steps.ts';
 export { roleVars } from '../cluster/role-vars.ts';

@@ -89,7 +89,7 @@ export { type ArchiveOptions, archiveReceipts, programArchive } from './resource
 export { mirroredDownload, programDownload } from './resources/files/download.ts';
 export { rootDirectory, rootFile } from './resources/files/ownership.ts';
 export { isPublicMode } from './resources/files/privacy.ts';
-export { noStagedFiles } from './resources/files/staged-downloads.ts';
+export { noStagedFiles, stagedPath } from './resources/files/staged-downloads.ts';
 export type { StartCommand } from './resources/files/start-check.ts';
 export { hasHeader } from './resources/files/takeover.ts';
 export { findingsOf, withFindings } from './resources/findings.ts';

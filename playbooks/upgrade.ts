@@ -23,6 +23,7 @@ import {
   listSkippedHosts,
   networkImageSteps,
   networkSteps,
+  registryRedirectsStep,
   roleVars,
   stageDownloads,
   unusedDownloadsStep,
@@ -94,7 +95,12 @@ export const upgrade = points.playbook<typeof inventory, 'etcd' | 'workers'>(
 
       // Downloads
       // These plays get all that the later ones need, so that no node is out of service while a download fails.
-      play('Download programs, charts and manifests', nodesAndEtcd, downloads.map(stageDownloads), stopOnFailure),
+      play(
+        'Download programs, charts and manifests',
+        nodesAndEtcd,
+        [...downloads.map(stageDownloads), registryRedirectsStep],
+        stopOnFailure,
+      ),
       play(
         'Install kubeadm and pull images',
         nodes,

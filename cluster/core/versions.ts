@@ -28,7 +28,7 @@ export const versionFields = z.strictObject({
       when: ({ issues }) => issues.length === 0,
     })
     .optional()
-    .describe('version of Helm, 3.17 or later; default: 3.19.0, and 4.2.0 from Kubernetes 1.35 on'),
+    .describe('version of Helm, 3.17 or later; default: 3.22.2, and 4.3.3 from Kubernetes 1.35 on'),
   pause: fields
     .pattern(/^\d+\.\d+(\.\d+)?$/, 'is not a tag of the pause image', "'3.9'")
     .optional()

@@ -59,6 +59,7 @@ export const {
   pinChart,
   pinFile,
   pinKustomization,
+  registryRedirectsStep,
   releaseSources,
   releasesTable,
   renewalGuard,

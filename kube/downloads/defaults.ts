@@ -3,12 +3,15 @@
 import { z } from 'zod';
 import { warn } from '../../lib/core/warning.ts';
 import { badInput, fields, KonvergeError } from '../../lib/index.ts';
-import { checkKubernetesVersion, findDefaults, knownMinors, type ReleaseSet } from '../releases/index.ts';
+import {
+  checkKubernetesVersion,
+  defaultKubernetes,
+  findDefaults,
+  knownMinors,
+  type ReleaseSet,
+} from '../releases/index.ts';
 import { checksums, completeMirror, partialMirror } from './mirrors.ts';
 import { type Artifact, artifactSources, checksumKey, hasChecksum, type Sources, type SourceVars } from './sources.ts';
-
-/** It does not follow the catalogue, because these roles would upgrade a running kubelet without a drain. */
-export const defaultKubernetes = '1.36.4';
 
 /** The options of every role that downloads something. They are the same, so that one object can serve all roles. */
 export const catalogueShape = {
@@ -16,7 +19,7 @@ export const catalogueShape = {
   kubernetes: fields
     .version(defaultKubernetes)
     .optional()
-    .describe(`selects the default versions; default: ${defaultKubernetes}`),
+    .describe(`selects the default versions; default: ${defaultKubernetes} for a new cluster`),
   /** Where to download from, as in the cluster's var `mirror`. Default: upstream. */
   mirror: partialMirror.optional().describe('download source; default: upstream'),
   /** For a version that the catalogue lacks: `{ 'runc-1.4.9': { amd64: 'SHA256' } }`. */
@@ -28,15 +31,23 @@ export const catalogueKeys = { kubernetes: true, mirror: true, checksums: true }
 
 export type CatalogueOptions = z.output<z.ZodObject<typeof catalogueShape>>;
 
-/** Returns the transform of a role's schema, in which `complete` fills in the omitted vars. Its errors become issues. */
+/**
+ * Returns the transform of a role's schema, in which `complete` fills in the omitted vars. Its errors become issues.
+ * `isDefaultKubernetes` says that the caller has not set `kubernetes`.
+ */
 export const fromCatalogue =
   <Given extends CatalogueOptions, Complete>(
-    complete: (vars: Omit<Given, keyof CatalogueOptions>, catalogue: SourceVars) => Complete,
+    complete: (
+      vars: Omit<Given, keyof CatalogueOptions>,
+      catalogue: SourceVars,
+      isDefaultKubernetes: boolean,
+    ) => Complete,
   ) =>
   (given: Given, context: z.RefinementCtx): Complete => {
     const { kubernetes = defaultKubernetes, mirror, checksums: sums = {}, ...vars } = given;
     try {
-      return complete(vars, { versions: findVersions(kubernetes), mirror: completeMirror(mirror), checksums: sums });
+      const catalogue = { versions: findVersions(kubernetes), mirror: completeMirror(mirror), checksums: sums };
+      return complete(vars, catalogue, given.kubernetes === undefined);
     } catch (error) {
       if (!(error instanceof KonvergeError)) throw error;
       context.addIssue({ code: 'custom', message: error.message, params: { fix: error.details.fix } });

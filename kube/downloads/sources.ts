@@ -192,12 +192,13 @@ export interface Key {
 const futureMinorCount = 6;
 
 /**
- * Returns the minor versions whose repositories may have the extended signing key: the newest known one, and those after it.
+ * Returns the minor versions whose repositories may have the extended signing key: the two newest known ones, and later ones.
+ * A mirror may not have the newest one yet.
  * All share one key, but a repository gets the extension only when it next publishes a package.
  */
 export function keyMinors(): readonly string[] {
-  const [newest = ''] = knownMinors().at(-1) ?? [];
-  const [major, minor] = newest.split('.');
+  const [first = ''] = knownMinors().at(-2) ?? [];
+  const [major, minor] = first.split('.');
   return Array.from({ length: 1 + futureMinorCount }, (_, offset) => `${major}.${Number(minor) + offset}`);
 }
 
@@ -208,14 +209,14 @@ export function packageRepositories(
   const baseOf = (minor: string): string => `${resolveMirror(vars).kubernetesPackages}/v${minor}`;
   const minor = minorVersion(vars.versions.kubernetes);
   const base = baseOf(minor);
-  const [newest = minor, ...future] = keyMinors();
+  const [fallback = minor, ...future] = keyMinors();
   const keyAt = (path: string): Key => {
     // A bundle has the key at the usual path, wherever it was fetched from.
     if (getBundleUrl(vars) !== undefined) return { url: `${base}/${path}` };
     if (vars.kubernetesKeyUrl !== undefined) return { url: vars.kubernetesKeyUrl };
     return {
       url: `${base}/${path}`,
-      ...(minor !== newest && { fallbackUrl: `${baseOf(newest)}/${path}` }),
+      ...(minor !== fallback && { fallbackUrl: `${baseOf(fallback)}/${path}` }),
       extraFallbackUrls: future.map((each) => `${baseOf(each)}/${path}`),
     };
   };

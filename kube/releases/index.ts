@@ -3,6 +3,7 @@ export {
   catalogueDate,
   checkCatalogueAge,
   defaultHelmVersion,
+  defaultKubernetes,
   findDefaults,
   formerDefaults,
   hasEnded,
@@ -21,6 +22,7 @@ export {
   type Defect,
   findBackupDefects,
 } from './compatibility.ts';
+export { allowsStackedLabel, hasDestinationPolicy } from './containerd-changes.ts';
 export {
   findSecurityFix,
   isSecuredProgram,

@@ -9,28 +9,29 @@ interface SecurityReleases {
 
 export type SecuredProgram = 'containerd' | 'runc' | 'calico' | 'buildkit' | 'helm';
 
-/** By key of the var `versions`. A release becomes a default once its checksums are confirmed. */
+/** By key of the var `versions`. A test requires that the defaults of each supported Kubernetes version have these fixes. */
 export const securityFixes: Readonly<Record<SecuredProgram, SecurityReleases>> = {
-  containerd: { versions: ['2.3.7', '2.2.10', '2.0.14', '1.7.36'] },
-  runc: { versions: ['1.5.3', '1.4.4', '1.3.7'], advisory: 'CVE-2026-119101' },
+  // 2.2 and 1.7 ended before the fixes of 2.3.9. 1.7.36 is the last release of containerd 1.
+  containerd: { versions: ['2.4.4', '2.3.9', '2.0.15', '1.7.36'] },
+  runc: { versions: ['1.6.1', '1.5.4', '1.4.5'], advisory: 'CVE-2026-151720' },
   // Calico marks no release as a security release. By its release-notes folder, these or earlier patches fix CVEs,
   // credentials in logs, or policies that were not enforced.
   calico: { versions: ['3.33.1', '3.32.4', '3.31.7'] },
-  buildkit: { versions: ['0.34.2'], advisory: 'GHSA-2fqp-xg6f-v7gj and GHSA-w26x-xg27-7qjc' },
-  helm: { versions: ['4.1.4', '3.20.2'], advisory: 'CVE-2026-35206' },
+  buildkit: { versions: ['0.35.2'] },
+  helm: { versions: ['4.3.3', '3.22.2'] },
 };
 
 export const isSecuredProgram = (key: string): key is SecuredProgram => Object.hasOwn(securityFixes, key);
 
 export interface SecurityFix {
   readonly version: string;
-  /** For example, `the security fixes of 1.4.4 (CVE-2026-119101)`. */
+  /** For example, `the security fixes of 1.4.5 (CVE-2026-151720)`. */
   readonly description: string;
 }
 
 /**
  * Returns the security release that `version` lacks. For a minor version without one, it is that of the next that has one,
- * within the major version: Helm 3.21 has the fixes of 4.1.4.
+ * within the major version: Helm 3.22.2 has the fixes of 4.3.3.
  */
 export function findSecurityFix(key: string, version: string): SecurityFix | undefined {
   const releases = getOwn<SecurityReleases>(securityFixes, key);

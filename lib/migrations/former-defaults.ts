@@ -39,8 +39,18 @@ const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
       ? { ...vars, calico: { ...calico, enabled: true }, drain: { ...drain, evenAlone: false } }
       : undefined;
   },
-  undoVersion('containerd', '2.3.7', '2.3.4'),
-  undoVersion('buildkit', '0.34.1', '0.31.2'),
+  undoVersion('containerd', '1.7.36', '1.7.34'),
+  undoVersion('containerd', '2.0.15', '2.0.11'),
+  undoVersion('containerd', '2.3.9', '2.2.7'),
+  undoVersion('containerd', '2.3.9', '2.3.4'),
+  undoVersion('runc', '1.4.5', '1.3.6'),
+  undoVersion('runc', '1.4.5', '1.4.3'),
+  undoVersion('nerdctl', '2.3.5', '2.2.2'),
+  undoVersion('buildkit', '0.35.2', '0.31.2'),
+  undoVersion('calico', '3.32.4', '3.32.1'),
+  undoVersion('calico', '3.33.1', '3.32.1'),
+  undoVersion('etcd', '3.5.37', '3.5.33'),
+  undoVersion('etcd', '3.6.18', '3.6.14'),
 ];
 
 /** Returns what earlier releases may have made of the same input. A project can have redefined any of these vars. */

@@ -2,16 +2,17 @@ import { downloadTools } from '../../kube/downloads/tools.ts';
 import { cniPackageHeld, nodePackages } from '../../kube/kubeadm/packages.ts';
 import { kubernetesRepo } from '../../kube/kubeadm/repository.ts';
 import { defineRole, service } from '../../lib/index.ts';
-import { kubePackagesInput } from './vars.ts';
+import { choosePackages, kubePackagesInput } from './vars.ts';
 
 /** Installs and holds kubeadm, kubelet and kubectl at an exact version. Workers need kubeadm too, in order to join. */
 export const kubePackages = defineRole({
   name: 'kube-packages',
   vars: kubePackagesInput,
-  async run({ ensure }, vars) {
+  async run(context, requested) {
+    const vars = await choosePackages(context, requested);
     const packages = nodePackages(vars);
 
-    await ensure(
+    await context.ensure(
       ...downloadTools(vars),
       kubernetesRepo({ deb: vars.deb, rpm: vars.rpm }),
       packages,

@@ -8,6 +8,7 @@ import {
 import { recoverStaticPods } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { waitForEndpointOpen, waitForEndpointReady } from '../../kube/endpoint/readiness.ts';
+import { withRunningVersion } from '../../kube/kubeadm/defaults.ts';
 import { resetHost } from '../../kube/kubeadm/reset.ts';
 import { mayServeEndpoint, startStaticPods } from '../../kube/static-pods/index.ts';
 import { type Context, defineRole, refused } from '../../lib/index.ts';
@@ -26,7 +27,7 @@ export const kubeadmInit = defineRole({
   name: 'kubeadm-init',
   vars: kubeadmInitVars,
   refuse: checkVars,
-  run: startCluster,
+  run: async (context, vars) => startCluster(context, await withRunningVersion(context, vars)),
 });
 
 /** Initializes the cluster on this node, resumes an interrupted init, or does nothing. */

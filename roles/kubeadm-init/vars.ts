@@ -13,7 +13,9 @@ export const kubeadmInitVars = z
     assumeNoCluster: kubeadmSettings.shape.assumeNoCluster,
   })
   .extend(clusterDefaultsShape)
-  .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
+  .transform(
+    fromCatalogue((vars, catalogue, isDefault) => ({ ...vars, ...resolveKubernetes(vars, catalogue, isDefault) })),
+  );
 
 export type KubeadmInitVars = z.output<typeof kubeadmInitVars>;
 

@@ -3,6 +3,7 @@ import { controlPlaneTarget, getHostRole, hostApiServer, readKubeadmState } from
 import { returnToService } from '../../kube/control-plane/out-of-service.ts';
 import { awaitsRepair } from '../../kube/drift/node-state.ts';
 import { isNewHost } from '../../kube/kubeadm/decide-join.ts';
+import { withRunningVersion } from '../../kube/kubeadm/defaults.ts';
 import { etcdTopology } from '../../kube/kubeadm/settings.ts';
 import type { KubeadmState } from '../../kube/kubeadm/state.ts';
 import { removeKubeletFiles } from '../../kube/kubelet/local-config.ts';
@@ -21,7 +22,7 @@ import { type KubeadmJoinVars, kubeadmJoinVars } from './vars.ts';
 export const kubeadmJoin = defineRole({
   name: 'kubeadm-join',
   vars: kubeadmJoinVars,
-  run: joinCluster,
+  run: async (context, vars) => joinCluster(context, await withRunningVersion(context, vars)),
 });
 
 /** Joins the host from any state. A healthy worker takes one round trip. */

@@ -6,6 +6,8 @@ import { clusterShape } from '../../kube/kubeadm/settings.ts';
 export const kubeadmJoinVars = z
   .strictObject(clusterShape)
   .extend(clusterDefaultsShape)
-  .transform(fromCatalogue((vars, catalogue) => ({ ...vars, ...resolveKubernetes(vars, catalogue) })));
+  .transform(
+    fromCatalogue((vars, catalogue, isDefault) => ({ ...vars, ...resolveKubernetes(vars, catalogue, isDefault) })),
+  );
 
 export type KubeadmJoinVars = z.output<typeof kubeadmJoinVars>;

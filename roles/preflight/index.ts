@@ -56,7 +56,7 @@ export const preflight = defineRole({
       'no-proxy-incomplete': proxy.notes,
       'ipvs-leftovers': describeIpvsLeftovers(state, vars),
       'other-firewall': describeOtherFirewall(state.report),
-      'apparmor-exec-signals': describeAppArmor(facts, state.report),
+      'apparmor-exec-signals': describeAppArmor(facts, state.report, vars.requirements.containerd),
       fapolicyd: describeFapolicyd(state.report),
     });
     await noteShutdownLimit(context, vars.requirements.shutdownSeconds);

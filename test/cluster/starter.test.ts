@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { checkCalicoVersion, knownMinors } from '../../kube/releases/index.ts';
+import { defaultKubernetes } from '../../kube/releases/index.ts';
 import { loadInventory } from '../../lib/inventory/load.ts';
 import { inventory } from '../../starter/cluster/hosts.ts';
 import { root } from '../architecture/imports.ts';
@@ -14,8 +14,7 @@ test('the starter inventory is valid without environment variables', async () =>
   expect(loaded.hosts.map(({ name }) => name)).toEqual(['cp1', 'cp2', 'cp3', 'worker1', 'worker2']);
 });
 
-test('the starter selects the newest Kubernetes version whose default Calico is tested with it', () => {
+test('the starter selects the version that the catalogue has for a new cluster', () => {
   const text = readFileSync(join(root, 'starter/cluster/group_vars/all.yaml'), 'utf8');
-  const newest = knownMinors().findLast(([, { set }]) => checkCalicoVersion(set).length === 0)?.[1].set.kubernetes;
-  expect(text).toContain(`kubernetes: "${newest}"`);
+  expect(text).toContain(`kubernetes: "${defaultKubernetes}"`);
 });

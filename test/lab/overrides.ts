@@ -55,9 +55,13 @@ export function forQuickStart<V extends { readonly versions: Versions; readonly 
   };
 }
 
+/** The mirror has conda-forge's builds of Helm (recipes/helm.sh), which are older than the defaults. */
+export const helmVersion = byVersion(kubernetes.default, '1.35') >= 0 ? '4.2.0' : '3.19.0';
+
 /** `overrides` for a project that installs charts. These are separate because earlier releases, which hosts.ts serves too, reject them. */
 export const overridesWithHelm = {
   ...overrides,
+  versions: { ...overrides.versions, helm: helmVersion },
   mirror: {
     ...overrides.mirror,
     rewrite: { ...overrides.mirror.rewrite, 'https://get.helm.sh': `${mirror.url}/helm` },

@@ -164,7 +164,7 @@ test('a replaced program is shown with both versions', async () => {
 });
 
 describe('buildkit', () => {
-  const securityNote = expect.stringContaining('lacks the security fixes of 0.34.2');
+  const securityNote = expect.stringContaining('lacks the security fixes of 0.35.2');
 
   const proxy = { http: 'http://proxy.example:3128', https: 'http://proxy.example:3128', except: ['localhost'] };
 
@@ -186,7 +186,7 @@ describe('buildkit', () => {
       'harbor.example': { insecure: true },
       'own.example:5000': { http: true },
     });
-    expect(plan.notes).toEqual([securityNote, expect.stringContaining('does not use https://files.example/quay')]);
+    expect(plan.notes).toEqual([expect.stringContaining('does not use https://files.example/quay')]);
     expect(plannedContent(plan, 'buildkit.service')).toContain('"HTTPS_PROXY=http://proxy.example:3128"');
   });
 

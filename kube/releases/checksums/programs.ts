@@ -34,6 +34,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     // At least three unrelated projects record these two.
     ['0.34.1', 'amd64', 'a59539daf547fe0958efe2d07e41c0a6944e1112a66d7e519ec1cf5b673ef15b'],
     ['0.34.1', 'arm64', 'c8c97b84baf89dfe0ea85063ac24ad88eb909979ea476ce3ef9e8e11e60ebef8'],
+    // nerdctl and minikube record these two.
+    ['0.35.2', 'amd64', '4c4f173e211d644cc02b04f6af5701d570888edcc28509e2b2835fa1cff49b67'],
+    ['0.35.2', 'arm64', '57def7822b3159b49843bcce41adde80f5622d0f28352acd5779a082b6ab9eb1'],
   ],
   'cni-plugins': [
     ['1.4.0', 'amd64', 'c2485ddb3ffc176578ae30ae58137f0b88e50f7c7f2af7d53a569276b2949a33'],
@@ -76,6 +79,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['1.7.33', 'arm64', '483c738a322494014a23035febd51aa090843f6a5618a1d18e80d432f72dba9c'],
     ['1.7.34', 'amd64', '640f989745020ea4897ad0a3d7d977863a7279d3f2e132792fc62c25a45bda50'],
     ['1.7.34', 'arm64', '824cbd16af3bdfc1b1836338350630ae1b6a58c7466636a4bed10549790090ab'],
+    // Kubespray's checksums.yml and an unrelated project record these two.
+    ['1.7.36', 'amd64', '8397454e64fe81d893d26e10f8e393810c15c8ce5b50f6d34bbf1a4d87bfa023'],
+    ['1.7.36', 'arm64', '17d4b6e54192bf70ca026519fc266fee82763f56ac969808cb3e878817803b1d'],
     ['2.0.5', 'amd64', '88ab31f3e78e4d2fa12dcb933032122d11d441c83b79a89c6c8076f871e50df8'],
     ['2.0.5', 'arm64', '36eaf77dc65df4b60d6e06204631a4105b4e942dd2704d618758a2aa0eecc264'],
     ['2.0.6', 'amd64', 'a545471a67b8508a3c58ad01a4e6bb2921ace1e59e00a0a2d2e784c1f4fa8caa'],
@@ -90,6 +96,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['2.0.10', 'arm64', '656180fb5666a373d2df87331752f155953a5c95a0d6de94dd5e1db4d446c389'],
     ['2.0.11', 'amd64', '249457e108b64f8c44bcf5928acc1d3300253c922414f5a8329a754303019d50'],
     ['2.0.11', 'arm64', 'a8261bd5cc78cc46f01bbc229320b9781f8c03dcfedcbff25dfd4f12e43e5d74'],
+    // Only Kubespray's checksums.yml has these two.
+    ['2.0.15', 'amd64', 'f2356b88e683b464d0fb73f1807c091047572551711ed21e59a7ac33f94b12ff'],
+    ['2.0.15', 'arm64', 'ef13dcc1201589f49152bb849ec4187789c0731f7522fb7ed66c84986c59dbe9'],
     ['2.1.5', 'amd64', '403af72d9f956ed8a5ad5b0ac0f1e8e371a1488f2b9edf9b4ba13db0653936ea'],
     ['2.1.5', 'arm64', 'fe81122c0cc8222470fa3be51f42fa918ac29ffd956ccd2fc408c1997babd2ca'],
     ['2.1.6', 'amd64', '4793dc5c1f34ebf8402990d0050f3c294aa3c794cd5a4baa403c1cf10602326d'],
@@ -125,6 +134,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     // At least three unrelated projects record these two.
     ['2.3.7', 'amd64', '09a1b669ac6d21e7e24c3c33a9805b48987ba5845e8d88f039c47013a0c0025c'],
     ['2.3.7', 'arm64', 'e08530c6c8a23c612606da5d2832aed9bed8fc7f8c1b41df0f148a701b931d69'],
+    // Only Kubespray's checksums.yml has these two.
+    ['2.3.9', 'amd64', '53b589b39b35444d712dfc605754adb72b866fe14b09b991706ef50475fa5736'],
+    ['2.3.9', 'arm64', 'ed7d26cbf312ff51162888821d92170b18f55ed5776a585bf67cecae87c62e26'],
   ],
   crictl: [
     ['1.29.0', 'amd64', 'd16a1ffb3938f5a19d5c8f45d363bd091ef89c0bc4d44ad16b933eede32fdcbb'],
@@ -176,6 +188,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['3.5.29', 'arm64', '10817d916de91fdab373947977682e083f0a1ac7f37650c1b690c2a746e4c269'],
     ['3.5.33', 'amd64', '5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95'],
     ['3.5.33', 'arm64', '0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90'],
+    // Only Kubespray's checksums.yml has these two.
+    ['3.5.37', 'amd64', '0efac60d0d5546b1745a52856fd7d3317b1485a2b5f4abbed0f45a2d39cd8974'],
+    ['3.5.37', 'arm64', '36cb9db788a32623dcdd2695d2f69eed46ea308907e00d37fe057710bf841aa0'],
     ['3.6.4', 'amd64', '4d5f3101daa534e45ccaf3eec8d21c19b7222db377bcfd5e5a9144155238c105'],
     ['3.6.4', 'arm64', '323421fa279f4f3d7da4c7f2dfa17d9e49529cb2b4cdf40899a7416bccdde42d'],
     ['3.6.5', 'amd64', '66bad39ed920f6fc15fd74adcb8bfd38ba9a6412f8c7852d09eb11670e88cac3'],
@@ -188,10 +203,13 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['3.6.10', 'arm64', 'e40dc34b7a512b99c651f7700c1014e9b76e02415e2e24365b248966b173524c'],
     ['3.6.14', 'amd64', 'ffe840ff9295808e88cce2794a18a5ac87f12a5203c8314d0bf6aa119b41bac5'],
     ['3.6.14', 'arm64', 'fa1b80565ee6fc2df1ae6f57a508b221f3ecc7d591c317c581cd8281b0842b3e'],
+    // Only Kubespray's checksums.yml has these two.
+    ['3.6.18', 'amd64', '3482439e0971c6f538b477356fc86825c3a792d2a8d5e67b15550b552e35f3cb'],
+    ['3.6.18', 'arm64', '99804bec39d07ab315e28e37c0428d6da995908d81b8a21a5cfd91b2f3a5c577'],
     ['3.7.0', 'amd64', 'b05cb07f5686dab8f9cdab89986b44f0dd24aaf5c627176aff325e21fa56f9f0'],
     ['3.7.0', 'arm64', 'e61a0954fe6a3003ee20f45e773e12e15c58323ea485deb8a55d065170cdafe8'],
   ],
-  // 3.17.3 and 3.18.4 are from Kubespray's checksums.yml, the others from copies of Helm's release notes.
+  // 3.17.3 and 3.18.4 are from Kubespray's checksums.yml, 3.19.0 and 4.2.0 from copies of Helm's release notes.
   helm: [
     ['3.17.3', 'amd64', 'ee88b3c851ae6466a3de507f7be73fe94d54cbf2987cbaa3d1a3832ea331f2cd'],
     ['3.17.3', 'arm64', '7944e3defd386c76fd92d9e6fec5c2d65a323f6fadc19bfb5e704e3eee10348e'],
@@ -199,8 +217,14 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['3.18.4', 'arm64', 'c0a45e67eef0c7416a8a8c9e9d5d2d30d70e4f4d3f7bea5de28241fffa8f3b89'],
     ['3.19.0', 'amd64', 'a7f81ce08007091b86d8bd696eb4d86b8d0f2e1b9f6c714be62f82f96a594496'],
     ['3.19.0', 'arm64', '440cf7add0aee27ebc93fada965523c1dc2e0ab340d4348da2215737fc0d76ad'],
+    // Kubespray's checksums.yml and an unrelated project record these two.
+    ['3.22.2', 'amd64', 'ceb5ab7ba9f8e973a79c23fe68b5932dbf4f943cb2de0679aaf54e68794a9ffd'],
+    ['3.22.2', 'arm64', '1206981b10ab2ec836a94c9b9041712baf465d58bf89841d57366d4e04c80e7d'],
     ['4.2.0', 'amd64', '97dbeb971be4ac4b27e3839976d9564c0fb35c6f3b1da89dd1e292d236af4096'],
     ['4.2.0', 'arm64', '1f8de130dfbd04de64978e7b852a7a547be1404956a366608276d2520b678670'],
+    // Kubespray's checksums.yml and an unrelated project record these two.
+    ['4.3.3', 'amd64', '6cdf79e68da335e67f615c89c9ff090ff4733dbfef5ee8fd5f93ffbdd7460656'],
+    ['4.3.3', 'arm64', '4df87b2eb63600185b960efb3eb16524e4cc50a0165555943639fae4ca462637'],
   ],
   nerdctl: [
     ['1.4.0', 'amd64', 'd8dcd4e270ae76ab294be3a451a2d8299010e69dce6ae559bc3193535610e4cc'],
@@ -263,6 +287,9 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['1.3.5', 'arm64', 'bd843d75a788e612c9df286b1fa519a44fcbb7a7b8d01e2268431433cc7c718c'],
     ['1.3.6', 'amd64', '3f3921dbbee7723e9868f97e88e51ffc910206e3ba55646e74d93d24ea76023c'],
     ['1.3.6', 'arm64', '6be27a061ef89bb14c6cb495405bba80f46cea213b8f79378a6086b1bac6b747'],
+    // Kubespray's checksums.yml and an unrelated project record these two.
+    ['1.3.7', 'amd64', '3c8d24628a006cf52d8791cf8c4586f3a0cb7e29bed8ae4264aca3cb1edb972d'],
+    ['1.3.7', 'arm64', '9edac6cba77b34d955bcdbf7001a1193f8964b255f0a7cf06ced3adf11f7cc00'],
     ['1.4.0', 'amd64', 'c5d4995c5aec204d7e1827d9d9a6b45042602736f7f415f484252e576dcdac28'],
     ['1.4.0', 'arm64', '2adbeed4c751d6f2201c642ed06269ff4370fcc4165abd3f323e19c653716c31'],
     ['1.4.1', 'amd64', 'b6d50dad89a420cafcdc0eebf4bed132a45b161d5bc1ba4ddd8cc4422d24a983'],
@@ -271,5 +298,8 @@ export const programs: Readonly<Record<string, readonly Row[]>> = {
     ['1.4.2', 'arm64', 'ea54032310588e115633aa2f4bba8bf9500257f657e1deca88df5778775138db'],
     ['1.4.3', 'amd64', 'f6ae8efc0fa40079e1475e97cbe9d1bd3f106a28d6af78a11d9f1bd565515e60'],
     ['1.4.3', 'arm64', '633301e2e32f8a5ad54031aab4901eb00308bec677dd15faa2751e8f9dab5ca4'],
+    // Only Kubespray's checksums.yml has these two.
+    ['1.4.5', 'amd64', '22e59962a5735051866690cbc71ccfd529dbbd35d912078b4f3bc313435f1b41'],
+    ['1.4.5', 'arm64', 'f5ff61e55b266cfeff005d3a12878a420a167151cc2303fa29ae1d52e0b3991e'],
   ],
 };

@@ -55,6 +55,10 @@ export const failingSourceFix =
   'the server or a proxy is overloaded, or drops connections: run again later, or use another mirror';
 
 const transferFixes: readonly (readonly [RegExp, string])[] = [
+  [
+    /destination policy: /,
+    'correct the redirect that containerd denies, or turn off enforce_destination_policy; see "Redirects of registries" in node_modules/konverge/docs/operations/upgrade.md',
+  ],
   [failingSource, failingSourceFix],
   [
     /SSL certificate problem|x509: |certificate verification failed|certificate of .* is not trusted|cannot verify .*certificate/i,

@@ -5,7 +5,7 @@
 
 # The Kubernetes version selects all other component versions. Keep the quotes.
 versions:
-  kubernetes: "1.36.7"
+  kubernetes: "1.36.8"
 
 # Pod traffic between nodes uses 4789/udp; see node_modules/konverge/docs/reference/networks.md
 calico:

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type SampleKind, writeSampleAddon } from '../../lab/addons.ts';
-import { overridesWithHelm } from '../../lab/overrides.ts';
+import { helmVersion, overridesWithHelm } from '../../lab/overrides.ts';
 
 const kinds: readonly SampleKind[] = [
   ...Array.from({ length: 5 }, () => 'chart' as const),
@@ -16,7 +16,7 @@ export function tenAddons() {
   const toArgs = (file: string, settings: (name: string, kind: SampleKind) => object): readonly string[] => {
     const addons = Object.fromEntries(kinds.map((kind, i) => [`bench-${i}`, settings(`bench-${i}`, kind)]));
     const { mirror, checksums } = overridesWithHelm;
-    writeFileSync(join(folder, file), JSON.stringify({ addons, mirror, checksums }));
+    writeFileSync(join(folder, file), JSON.stringify({ addons, mirror, checksums, versions: { helm: helmVersion } }));
     return ['-e', `@${join(folder, file)}`];
   };
   return {

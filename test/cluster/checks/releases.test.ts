@@ -15,8 +15,8 @@ const withVersions = (versions: string, more = '') => ({
 describe.each(knownMinors())('Kubernetes %s', (minor, { set, endOfLife, containerd, etcd }) => {
   test('versions.kubernetes alone selects all versions, with checksums for both architectures', async () => {
     const loaded = await loadFixture(withVersions(`kubernetes: '${set.kubernetes}'`, 'buildkit: { enabled: true }\n'));
-    // See the catalogue for why 1.37 does not default to Calico 3.33.
-    expect(loaded.notes.join()).toMatch(minor === '1.37' ? /Calico 3\.32\.1.*such as 3\.33/s : /^$/);
+    // No release of Calico is tested with 1.38 yet.
+    expect(loaded.notes.join()).toMatch(minor === '1.38' ? /Calico 3\.33\.1 is tested with/ : /^$/);
     const [host] = loaded.hosts;
     expect(host?.vars.versions).toEqual(set);
     if (host === undefined) return;
@@ -133,11 +133,13 @@ test('a version outside the catalogue is accepted with checksums', async () => {
 });
 
 test.each([
-  ['1.37.3', 'kubelet: { cgroupDriver: systemd }', false],
-  ['1.38.0', 'kubelet: { cgroupDriver: systemd }', true],
-  ['1.38.0', 'kubeletExtraArgs: { cgroup-driver: systemd }', true],
-  ['1.38.0', 'kubelet: { cgroupDriver: systemd, featureGates: { LegacyCgroupDriverFallback: true } }', false],
-])('Kubernetes %s with %s has a note about the cgroup driver: %s', async (version, setting, isNoted) => {
-  const { notes } = await loadFixture(withVersions(`kubernetes: '${version}'`, `kubeadm: { ${setting} }\n`));
-  expect(notes.join().includes('a kubelet with this setting does not start')).toBe(isNoted);
+  ['kubelet: { cgroupDriver: systemd }', /^$/],
+  ['kubelet: { featureGates: { NodeSwap: true } }', /NodeSwap/],
+])('Kubernetes 1.38 with %s has the problems %s', async (setting, problems) => {
+  const fixture = withVersions("kubernetes: '1.38.0'", `kubeadm: { ${setting} }\n`);
+  const found = await loadFixture(fixture).then(
+    ({ notes }) => notes.filter((note) => !note.includes('Calico')),
+    () => loadProblems(fixture),
+  );
+  expect(found.join()).toMatch(problems);
 });

@@ -62,8 +62,9 @@ test.each([
   ['1.34.11', `${repository}=mirror.test/coreos`, 'lacks the tags that kubeadm selects'],
   ['1.34.11', 'versions.containerd=2.2.3', 'keep it on a running cluster'],
   ['1.29.15', 'versions.calico=3.31.7', 'keep it on a running cluster'],
-  ['1.36.7', 'versions.calico=3.31.7', 'use 3.32.1, or remove it'],
-  ['1.37.3', 'versions.calico=3.31.7', 'such as 3.33'],
+  ['1.36.7', 'versions.calico=3.31.7', 'use 3.32.4, or remove it'],
+  ['1.37.3', 'versions.calico=3.31.7', 'use 3.33.1, or remove it'],
+  ['1.38.0', 'versions.calico=3.32.4', 'use a Calico release that supports 1.38'],
 ])('Kubernetes %s with %s gets a note', async (kubernetes, setting, text) => {
   expect((await loadFixture(await fixture(kubernetes, [setting]))).notes).toEqual([expect.stringContaining(text)]);
 });
@@ -71,15 +72,9 @@ test.each([
 test('the versions that an unknown Kubernetes requires are not reported as unused', async () => {
   const { kubernetes: _, ...set } = knownMinor('1.36.4')?.set ?? {};
   const pins = Object.entries(set).map(([name, version]) => `versions.${name}=${version}`);
-  const { notes } = await loadFixture(await fixture('1.38.0', pins));
+  const { notes } = await loadFixture(await fixture('1.99.0', pins));
   expect(notes.join()).toContain('is not in the catalogue');
   expect(notes.join()).not.toContain('no effect');
-});
-
-test('a Calico that is newer than the default, but too old, is told the next tested release', async () => {
-  const checksums = JSON.stringify({ checksums: { 'calico-typha-3.32.3': 'a'.repeat(64) } });
-  const { notes } = await loadFixture(await fixture('1.37.3', ['versions.calico=3.32.3', checksums]));
-  expect(notes).toEqual([expect.stringContaining('such as 3.33')]);
 });
 
 test('the next minor version needs one var, and gets the newest defaults with a note', async () => {

@@ -46,7 +46,7 @@ describe('artifactSources', () => {
       'c2485ddb3ffc',
     ],
     ['crictl', 'kubernetes-sigs/cri-tools/releases/download/v1.29.0/crictl-v1.29.0-linux-amd64.tar.gz', 'd16a1ffb3938'],
-    ['etcd', 'etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz', '5025b5b24d81'],
+    ['etcd', 'etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-amd64.tar.gz', '0efac60d0d55'],
     ['nerdctl', 'containerd/nerdctl/releases/download/v1.7.7/nerdctl-1.7.7-linux-amd64.tar.gz', '298bb95aee48'],
   ])('returns the upstream URL and checksum of %s', async (name, path, sum) => {
     const sources = artifactSources(name, await vars());

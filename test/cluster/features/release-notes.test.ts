@@ -54,7 +54,7 @@ test.each([site, upgrade])('$name prints each note once', async (playbook) => {
   expect(hosts.notes.filter((text) => /end of life|versions\.runc pins/.test(text))).toHaveLength(2);
   expect(hosts.notes.filter((text) => text.includes('lacks the security fixes'))).toEqual([
     expect.stringMatching(/containerd 1\.6\.33 .*set versions\.containerd to 1\.7\.36/),
-    expect.stringMatching(/runc 1\.1\.12 .*set versions\.runc to 1\.3\.7/),
+    expect.stringMatching(/runc 1\.1\.12 .*set versions\.runc to 1\.4\.5/),
   ]);
   // The step knows only the vars, and also runs before the first installation.
   expect(hosts.notes.filter((text) => text.includes('or `npx konverge site` if there is no cluster yet'))).toHaveLength(

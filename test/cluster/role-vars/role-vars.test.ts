@@ -107,7 +107,7 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
       managedEtcd: { group: etcd, certificateDays: 365 }
     etcd-client
       keepInstalled: true
-      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
+      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-amd64.tar.gz ], sha256: 0efac60d0d5546b1745a52856fd7d3317b1485a2b5f4abbed0f45a2d39cd8974 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-arm64.tar.gz ], sha256: 36cb9db788a32623dcdd2695d2f69eed46ea308907e00d37fe057710bf841aa0 } }
       etcdGroup: etcd
       caFile: /etc/kubernetes/etcd-client/ca.crt
       certFile: /etc/kubernetes/etcd-client/client.crt
@@ -160,8 +160,8 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       extraArgs: {}
       certificateDays: 365
       assumeNoCluster: []
-      version: 3.5.33
-      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-amd64.tar.gz ], sha256: 5025b5b24d81a9616b6e284ccd439b9a3df055ef8fdcdc142af3ec8f6a3b3c95 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.33/etcd-v3.5.33-linux-arm64.tar.gz ], sha256: 0764c5c0acef155f4bfa0487791cc5776adef66315bf16ec0653883bfd463a90 } }
+      version: 3.5.37
+      source: { amd64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-amd64.tar.gz ], sha256: 0efac60d0d5546b1745a52856fd7d3317b1485a2b5f4abbed0f45a2d39cd8974 }, arm64: { urls: [ https://github.com/etcd-io/etcd/releases/download/v3.5.37/etcd-v3.5.37-linux-arm64.tar.gz ], sha256: 36cb9db788a32623dcdd2695d2f69eed46ea308907e00d37fe057710bf841aa0 } }
       etcdGroup: etcd
       token: kubernetes
       renewBelow: 90"
@@ -178,7 +178,7 @@ test('a single control-plane node is the only backend, and a manifest file repla
     calico-preflight, calico
       not run
     release-notes
-      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     haproxy
       backends: [ { name: mn01, address: 192.168.10.11, port: 6443 } ]
     keepalived
@@ -215,7 +215,7 @@ test('a single control-plane node is the only backend, and a manifest file repla
       requirements.calico: unset
       requirements.tunnelModule: unset
     release-notes
-      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     node-metadata
       nodes: [ { name: mn01 }, { name: wn01 } ]
       hasWorkers: true
@@ -252,7 +252,7 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
     calico-preflight, calico
       not run
     release-notes
-      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     leftovers
       unwanted: [ { type: backups, name: /var/lib/konverge/backups } ]
     hostname
@@ -325,7 +325,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
     calico-preflight, calico, network-ready
       not run
     release-notes
-      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     firewalld
       mode: rules
     verify
@@ -340,7 +340,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
       requirements.undecided: [ selinux ]
       requirements.publicPorts: []
     release-notes
-      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.34", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.3.6", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
+      notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     firewalld
       mode: rules
     verify

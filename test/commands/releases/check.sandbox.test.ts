@@ -56,21 +56,21 @@ async function setUp(replies: Replies, vars = '') {
 test('prints an edit that lock accepts, and after which nothing is newer', async () => {
   const project = await setUp({
     '/deb/Packages': index('1.36.10'),
-    '/v1.4.4/runc': 'a',
-    '/v1.4.7/runc': 'b',
-    '/v1.4.8/runc.amd64': 'incomplete',
+    '/v1.4.6/runc': 'a',
+    '/v1.4.9/runc': 'b',
+    '/v1.4.10/runc.amd64': 'incomplete',
   });
   const { code, stdout } = await project.check();
   expect(code).toBe(5);
-  expect(stdout).toContain('runc 1.4.3 -> 1.4.7, with the security fixes of 1.4.4 (CVE-2026-119101)');
+  expect(stdout).toContain('runc 1.4.5 -> 1.4.9');
   expect(stdout).not.toMatch(/helm|etcd|buildkit/);
   const edit: unknown = parse(/Set in group_vars\/all\.yaml:\n(.*?)\n\n/s.exec(stdout)?.[1] ?? '');
-  expect(edit).toEqual({ versions: { kubernetes: '1.36.10', runc: '1.4.7' } });
+  expect(edit).toEqual({ versions: { kubernetes: '1.36.10', runc: '1.4.9' } });
   project.setVars(stringify(edit) + project.mirror);
   expect(await project.check()).toMatchObject({ code: 0 });
   expect([project.text(), project.connections()]).toEqual([undefined, 0]);
   await project.lock([site]);
-  expect(Object.keys(project.pins())).toEqual(['runc-1.4.7/amd64', 'runc-1.4.7/arm64']);
+  expect(Object.keys(project.pins())).toEqual(['runc-1.4.9/amd64', 'runc-1.4.9/arm64']);
 });
 
 test("reads a mirror with only rpm and amd64, a group's own version, and the Helm of an add-on", async () => {
@@ -81,16 +81,19 @@ test("reads a mirror with only rpm and amd64, a group's own version, and the Hel
     '1a-primary.xml.gz': gzipSync('<package><name>kubeadm</name><version epoch="0" ver="1.36.8"/></package>'),
     '/v1.3.0/runc': 'a',
     '/v1.3.7/runc': 'b',
-    'helm-v4.2.0-': 'c',
+    'helm-v4.3.3-': 'c',
+    '/v2.3.7/containerd': 'd',
+    '/v2.3.9/containerd': 'e',
   };
   const project = await setUp(replies, 'addons: { metrics-server: {} }\n');
-  writeFileSync(join(project.folder, 'group_vars/workers.yaml'), "versions: { runc: '1.3.0' }\n");
+  writeFileSync(join(project.folder, 'group_vars/workers.yaml'), "versions: { runc: '1.3.0', containerd: '2.3.7' }\n");
   const { stdout, ...result } = await project.check();
   expect(result).toMatchObject({ code: 5 });
   expect(stdout).toContain('all.yaml:\nversions:\n  kubernetes: "1.36.8"\n\n');
-  expect(stdout).toContain('workers.yaml:\nversions:\n  runc: "1.3.7"\n\n');
-  expect(stdout).toContain('runc 1.4.3 is the newest on its source; it lacks the security fixes of 1.4.4');
-  expect(stdout).toContain('helm 4.2.0 is the newest');
+  expect(stdout).toContain('workers.yaml:\nversions:\n  containerd: "2.3.9"\n  runc: "1.3.7"\n\n');
+  expect(stdout).toContain('containerd 2.3.7 -> 2.3.9, with the security fixes of 2.3.9');
+  expect(stdout).toMatch(/runc 1\.3\.0 -> 1\.3\.7.*lacks the security fixes of 1\.4\.5/);
+  expect(stdout).toContain('helm 4.3.3 is the newest');
 });
 
 test('a source that gives no usable answer fails the check, even if another has a newer release', async () => {
@@ -99,20 +102,24 @@ test('a source that gives no usable answer fails the check, even if another has 
     '/containerd/containerd/': 404,
     '/plugins/': '<!DOCTYPE html>',
     '/cri-tools/': 'the same for every path',
-    '/calico/v3.32.3/': 403,
-    '/v1.4.4/runc': 'a',
+    '/calico/v3.32.6/': 403,
+    '/v1.4.6/runc': 'a',
   });
   const { code, stdout, stderr } = await project.check();
   expect(code).toBe(1);
   expect(stderr).toContain('cannot check kubernetes, containerd, cniPlugins, crictl, calico for');
   for (const reason of ['no kubeadm 1.36.7', 'HTTP 404', 'web page', 'does not exist', 'HTTP 403'])
     expect(stderr).toContain(reason);
-  expect(stdout).toContain('runc: "1.4.4"');
+  expect(stdout).toContain('runc: "1.4.6"');
   expect(stdout + stderr).not.toContain('hunter2');
 });
 
 test('the next minor version passes the check, lock and the validation of upgrade with one var', async () => {
-  const project = await setUp({ [`/v${nextMinor}/deb/Packages`]: index(`${nextMinor}.0`), '/v1.37.0/crictl': 'a' });
+  const project = await setUp({
+    [`/v${nextMinor}/deb/Packages`]: index(`${nextMinor}.0`),
+    '/v1.37.0/crictl': 'a',
+    '/calico/v3.33.1/': 'b',
+  });
   project.setVars(`versions: { kubernetes: '${nextMinor}.0' }\n${project.mirror}`);
   expect(await project.check()).toMatchObject({ code: 0 });
   expect(await project.lock([site, upgrade])).toMatchObject({

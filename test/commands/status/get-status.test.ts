@@ -82,14 +82,14 @@ test('in a project without a cluster, --drift names the command to use', async (
 
 test('names the security fixes that the installed programs lack, unless package.json accepts that release', async () => {
   const project = await tempDir();
-  const accept = ['security-fix-containerd-2.3.7', 'security-fix-runc-1.3.7'];
+  const accept = ['security-fix-containerd-2.3.9', 'security-fix-runc-1.4.4'];
   writeFileSync(join(project, 'package.json'), JSON.stringify({ konverge: { accept } }));
   const output = 'containerd containerd github.com/containerd/containerd/v2 v2.3.4 1a2b\nrunc version 1.4.3';
   const notesIn = async (folder?: string) =>
     (await run({ 'host-status': output }, false, folder)).messages.filter((message) =>
       message.includes('[security-fix'),
     );
-  const runc = expect.stringMatching(/^mn01, .*: runc 1\.4\.3 .*CVE-2026-119101\) \[security-fix-runc-1\.4\.4\]$/);
+  const runc = expect.stringMatching(/^mn01, .*: runc 1\.4\.3 .*CVE-2026-151720\) \[security-fix-runc-1\.4\.5\]$/);
   expect(await notesIn()).toEqual([expect.stringContaining('containerd 2.3.4 lacks'), runc]);
   expect(await notesIn(project)).toEqual([runc]);
 });

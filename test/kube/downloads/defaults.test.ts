@@ -3,9 +3,8 @@ import { buildCalicoVars } from '../../../cluster/features/network/plugins/calic
 import { roleVars } from '../../../cluster/role-vars.ts';
 import * as exported from '../../../entries/roles.ts';
 import { fakeHosts, host, plannedContent, planRole, resourceTitles } from '../../../entries/testing.ts';
-import { defaultKubernetes } from '../../../kube/downloads/defaults.ts';
 import { knownMinor, newestKnownMinor, nextMinor } from '../../../kube/releases/catalogue.ts';
-import { knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
+import { defaultKubernetes, knownChecksum, knownMinors } from '../../../kube/releases/index.ts';
 import { firstHost, type Step, tasks } from '../../../lib/index.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
 import { captureWarnings } from '../../lib/core/warnings.ts';
@@ -32,13 +31,16 @@ async function loadCluster(kubernetes: string, mirror: string) {
   return { vars: roleVars(group), node: firstHost(group('controlPlane')) };
 }
 
-test('the default Kubernetes version stays that which running clusters have', () => {
-  expect(varsOf(roles.kubePackages({}))).toMatchObject({ version: '1.36.4' });
+test("the default Kubernetes version is the catalogue's patch release of 1.36", () => {
+  expect(varsOf(roles.kubePackages({}))).toMatchObject({ version: knownMinor('1.36')?.set.kubernetes });
 });
 
 test.each([
-  ['containerd', '2.3.4', '2.3.7'],
-  ['buildkit', '0.31.2', '0.34.1'],
+  ['containerd', '2.3.4', '2.3.9'],
+  ['containerd', '2.3.7', '2.3.9'],
+  ['runc', '1.4.3', '1.4.5'],
+  ['buildkit', '0.31.2', '0.35.2'],
+  ['buildkit', '0.34.1', '0.35.2'],
 ] as const)('%s keeps the earlier default %s, unless version is set', async (name, former, current) => {
   async function listResources(options: object, installed = '') {
     const node = host('a', '192.0.2.1');

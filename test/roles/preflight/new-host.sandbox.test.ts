@@ -213,6 +213,13 @@ const ubuntu = (kernel: string) => ({
 test.each<[string, Scenario, string[]]>([
   ['fapolicyd yes', {}, ['fapolicyd is active']],
   ['apparmor yes', ubuntu('7.0.0-14-generic'), ['AppArmor']],
+  ['apparmor yes', { ...ubuntu('7.0.0-14-generic'), with: { containerd: '2.3.9' } }, []],
+  ['apparmor yes\ninstalled-containerd 2.0.15', ubuntu('7.0.0-14-generic'), []],
+  [
+    'apparmor yes\ninstalled-containerd 2.2.7',
+    { ...ubuntu('7.0.0-14-generic'), with: { containerd: '2.3.9' } },
+    ['AppArmor'],
+  ],
   ['apparmor yes', ubuntu('6.8.0-50-generic'), []],
   ['iptables -P INPUT DROP', {}, ['does not manage']],
 ])('%j is at most a note (%#)', async (line, scenario, notes) => {

@@ -66,18 +66,18 @@ test.each([
 
 test.each([
   ['nothing is installed', ''],
-  ['the default is installed', checksum('runc-1.3.6')],
+  ['the default is installed', checksum('runc-1.4.5')],
   ['the installed file is no known release', 'f'.repeat(64)],
   ['the installed file is a release of another component', checksum('containerd-1.6.33')],
 ])('the default is used without a note if %s', async (_, installed) => {
   expect(await run('runc', 'runc', { mn01: installed, mn02: checksum('runc-1.1.12') })).toMatch(
-    /^[^\n]*version 1\.3\.6$/,
+    /^[^\n]*version 1\.4\.5$/,
   );
 });
 
 test('a version that is set replaces the installed one, even if it equals the default', async () => {
-  const notes = await run('runc', 'runc', { mn01: checksum('runc-1.1.12') }, 'runc: "1.3.6"');
-  expect(notes).toMatch(/^[^\n]*version 1\.3\.6$/);
+  const notes = await run('runc', 'runc', { mn01: checksum('runc-1.1.12') }, 'runc: "1.4.5"');
+  expect(notes).toMatch(/^[^\n]*version 1\.4\.5$/);
 });
 
 test('a release from the var checksums is kept', async () => {
@@ -112,7 +112,7 @@ test('offline validation and bundles still reach the resources of the default re
   const steps = site.build(createCluster(loaded, ['etcd'])).flatMap((play) => play.steps);
   for (const host of loaded.hosts.slice(0, 1)) {
     for (const [role, release] of [
-      ['containerd', 'containerd-2.0.11'],
+      ['containerd', 'containerd-2.0.15'],
       ['calico', 'calico-typha-3.31.7'],
     ] as const) {
       const [step] = steps.filter((candidate) => candidate.role === role);

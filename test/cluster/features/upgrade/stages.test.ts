@@ -168,8 +168,8 @@ test.each([
 });
 
 test.each([
-  ['', 'Kubernetes 1.34.3, etcd 3.6, containerd 2.0.11, Calico 3.31.7'],
-  ['network: { plugin: none }', 'Kubernetes 1.34.3, etcd 3.6, containerd 2.0.11'],
+  ['', 'Kubernetes 1.34.3, etcd 3.6, containerd 2.0.15, Calico 3.31.7'],
+  ['network: { plugin: none }', 'Kubernetes 1.34.3, etcd 3.6, containerd 2.0.15'],
 ])('a step with %j is described by its versions', async (vars, expected) => {
   expect(upgradeStages.describe((await loadFixture(fixture('1.34.3', vars))).hosts)).toBe(expected);
 });

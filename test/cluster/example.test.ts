@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { clusterVars } from '../../cluster/vars.ts';
+import { inventory as virtualIp } from '../../docs/examples/virtual-ip/hosts.ts';
 import { inventory } from '../../hosts.ts';
 import { createCluster } from '../../lib/inventory/cluster.ts';
 import { varsJsonSchema } from '../../lib/inventory/json-schema.ts';
@@ -18,6 +19,16 @@ test('the example inventory is valid without environment variables', async () =>
     vip: '192.0.2.240',
     port: 8443,
   });
+});
+
+test('the example has the subnets and the endpoint of docs/examples/virtual-ip, and the version of the starter', async () => {
+  const [own] = (await load()).hosts;
+  const file = join(root, 'docs/examples/virtual-ip/hosts.ts');
+  const [other] = (await loadInventory(virtualIp, { file, cwd: root, env: {} })).hosts;
+  expect(own?.vars.cluster).toEqual(other?.vars.cluster);
+  expect(other?.vars.versions).toMatchObject({ kubernetes: '1.29.6', containerd: '1.6.33', calico: '3.28.0' });
+  const starter = readFileSync(join(root, 'starter/cluster/group_vars/all.yaml'), 'utf8');
+  expect(starter).toContain(`kubernetes: "${own?.vars.versions.kubernetes}"`);
 });
 
 test('the example contains no VRRP password', async () => {

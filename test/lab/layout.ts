@@ -193,7 +193,7 @@ const minorOf = (version: string): string => version.replace(/\.\d+$/, '');
 
 /** The Kubernetes versions on the mirror. Only the last two follow KONVERGE_LAB_PROGRAMS. */
 export const kubernetes = {
-  /** The minor version of the repository's own group_vars. */
+  /** The minor version of docs/examples/virtual-ip. */
   oldest: conda.oldest,
   older: conda.older,
   previousPatch: conda.previousPatch,

@@ -59,6 +59,7 @@ it('--inventory lists hosts in group order, with notes on everything that is ign
     `${dir}/group_vars/all/all.yml:4:1  ansible_python_interpreter: is not used by konverge and is ignored`,
     `${file}  ignored Kubespray settings that differ from their konverge equivalent:`,
     'cluster_name: cluster.local → cluster.name (currently kubernetes)',
+    expect.stringMatching(/^kube_version: v1\.29\.6 → versions\.kubernetes \(currently 1\.\d+\.\d+\)$/),
     'kube_pods_subnet: 10.233.64.0/18 → cluster.podSubnet (currently 10.244.0.0/16)',
     'kube_service_addresses: 10.233.0.0/18 → cluster.serviceSubnet (currently 172.16.0.0/16)',
     'fix: set the konverge vars, or convert the inventory with npx konverge import-kubespray',
@@ -103,7 +104,7 @@ it('applies vars that are in the schema, and lets -e override them', async () =>
   expect(stdout).toMatch(/^selinux: "enforcing" +# test\/fixtures\/kubespray\/host_vars\/node5:3:1$/m);
   expect(stdout).toMatch(/^timezone: "Europe\/Berlin" +# .*all\.yml:8:1$/m);
   expect(stdout).toMatch(/^sysctl\.vm\.max_map_count: 1 +# -e /m);
-  expect(stdout).toMatch(/^sysctl\.net\.core\.somaxconn: 32768 +# group_vars\/all\.yaml:/m);
+  expect(stdout).toMatch(/^cluster\.endpoint\.port: 8443 +# group_vars\/all\.yaml:/m);
 }, 60_000);
 
 it.each([

@@ -1,9 +1,9 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [group_vars, kube/endpoint, playbooks/site.ts, roles/haproxy, roles/keepalived, roles/kubeadm-join]
+covers: [docs/examples/virtual-ip, kube/endpoint, playbooks/site.ts, roles/haproxy, roles/keepalived, roles/kubeadm-join]
 proves:
-  The repository's own group_vars on five hosts of the RHEL stub, with Kubernetes 1.29, keepalived and haproxy: cluster with stubs
+  The example virtual-ip on five hosts of the RHEL stub, with Kubernetes 1.29, keepalived and haproxy: cluster with stubs
 */
 
 import { expect, vi } from 'vitest';

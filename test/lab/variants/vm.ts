@@ -12,7 +12,9 @@ const example = z
     sysctl: z.record(z.string(), z.union([z.string(), z.number()])),
     kernelModules: z.array(z.string()).default([]),
   })
-  .parse(parse(readFileSync(resolve(import.meta.dirname, '../../../group_vars/all.yaml'), 'utf8')));
+  .parse(
+    parse(readFileSync(resolve(import.meta.dirname, '../../../docs/examples/virtual-ip/group_vars/all.yaml'), 'utf8')),
+  );
 
 const lab = variant({});
 

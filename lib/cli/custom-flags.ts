@@ -25,7 +25,7 @@ export interface PlaybookWithFlags<G extends string = string, V = unknown> {
 export type AnyPlaybook<G extends string, V> = Playbook<G, V> | PlaybookWithFlags<G, V>;
 
 export const asPlaybookWithFlags = <G extends string, V>(source: AnyPlaybook<G, V>): PlaybookWithFlags<G, V> =>
-  'specs' in source ? source : { specs: {}, book: () => source };
+  'specs' in source ? source : { specs: source.stages === undefined ? {} : { yes }, book: () => source };
 
 export interface WithFlagsOptions<S extends z.ZodObject, G extends string, V> {
   /** Shown by `--help`. It is set here because the playbook cannot be built without the flags. */

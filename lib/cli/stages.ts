@@ -11,6 +11,7 @@ import { printToStderr } from '../report/index.ts';
 import { stageFile } from '../state/stage-file.ts';
 import { collectCredentials, rememberAnswers } from './credentials.ts';
 import { resolveLimit } from './inventory.ts';
+import { requireConfirmation } from './prompts.ts';
 import { listTargets, type PreparedRun, runPlaybook } from './run-playbook.ts';
 
 type StageRun<V> = PreparedRun & { readonly inventory: readonly Host<V>[] };
@@ -50,6 +51,10 @@ export async function runInStages<V>(stages: Stages<V>, target: StageRun<V>, pre
   printToStderr(
     [`${target.playbook} takes ${steps.length} steps:`, ...steps.map(({ title }) => `  ${title}`)].join('\n'),
   );
+  const consent = found.find((stage) => stage.consent !== undefined)?.consent;
+  if (consent !== undefined && !target.flags.check)
+    await requireConfirmation(consent, target.flags.custom['yes'], target.frontend.terminal());
+
   for (const { stage, run, title } of steps) {
     const { check } = run.flags;
     printToStderr(check ? `checking ${title}\nThe vars of the later steps are valid.` : title);

@@ -7,6 +7,8 @@ export interface Stage {
   readonly name: string;
   /** These take precedence over all other vars, including `-e`. */
   readonly vars: Readonly<Record<string, unknown>>;
+  /** What the operator must confirm before the first stage starts, by typing `name` or with `--yes NAME`. */
+  readonly consent?: { readonly name: string; readonly what: string };
 }
 
 export interface StageContext<V> {

@@ -150,7 +150,11 @@ async function findStages(context: StageContext<ClusterVars>): Promise<readonly 
   const releases = [...(mustFinish ? [newest] : []), ...between];
   if (between.length > 0)
     assertNoProblems([...checkOldKubelets(otherNodes, newest, target), ...(await checkFinalVersion(context, newest))]);
-  return releases.map((release) => toStage(vars, release));
+  // A version that an update of the project has changed must not move a cluster this far unnoticed.
+  const isDeclared = between.every((release) => findEntry(vars, release) !== undefined);
+  const what = `this upgrades the cluster by ${between.length + 1} minor versions, from Kubernetes ${newest} to ${target}, and cannot be undone`;
+  const consent = isDeclared ? {} : { consent: { name: vars.cluster.name, what } };
+  return releases.map((release) => ({ ...toStage(vars, release), ...consent }));
 }
 
 function describeVersions(vars: ClusterVars): string {

@@ -39,7 +39,11 @@ async function run(texts: readonly string[], ...args: readonly string[]) {
       async find(context) {
         ({ interrupted, skippedHosts } = context);
         const names = await Promise.all(texts.map((text) => context.read('h1', echo(text))));
-        return names.map((name) => ({ name, vars: { text: name } }));
+        return names.map((name) => ({
+          name,
+          vars: { text: name },
+          ...(name === 'far' && { consent: { name: 'shop', what: 'this goes far' } }),
+        }));
       },
       canSkip: ({ name }) => name === 'h3',
       declared: () => [],
@@ -65,6 +69,17 @@ test.each([
 
 test('the stages run with a --limit that leaves out only hosts that they can skip', async () => {
   expect(await run(['one'], '--limit', '!h3')).toMatchObject({ code: 0, ran: ['one', 'last'], skippedHosts: ['h3'] });
+});
+
+test.each([
+  [[], 3, []],
+  [['--yes', 'other'], 3, []],
+  [['--yes', 'shop'], 0, ['one', 'far', 'last']],
+  [['--check'], 0, ['one']],
+])('a stage that needs consent, with %j, exits with %i after the runs %j', async (args, code, ran) => {
+  const result = await run(['one', 'far'], ...args);
+  expect(result).toMatchObject({ code, ran });
+  expect(result.stderr.includes('to confirm, use --yes shop')).toBe(code === 3);
 });
 
 test('a dry run lists every step', async () => {

@@ -85,6 +85,24 @@ test.each<[string, Cluster, string, readonly string[]]>([
   expect((await findStages(cluster, target)).map(({ name }) => name)).toEqual(expected);
 });
 
+test.each<[string, Cluster, string, string | undefined]>([
+  ['three minor versions', { servers: ['1.31.4'] }, '', 'by 3 minor versions, from Kubernetes 1.31.4 to 1.34.3'],
+  [
+    'a path that lacks a step',
+    { servers: ['1.31.4'] },
+    "upgradePath: ['1.32.9']",
+    'by 3 minor versions, from Kubernetes 1.31.4 to 1.34.3',
+  ],
+  ['a path with every step', { servers: ['1.31.4'] }, "upgradePath: ['1.32.9', '1.33.5']", undefined],
+  ['one minor version after an unfinished step', { servers: ['1.32.3', '1.33.4'] }, '', undefined],
+])('the consent for %s', async (_, cluster, vars, what) => {
+  const [first] = await findStages(cluster, '1.34.3', vars);
+  expect(first).toHaveProperty('name');
+  expect(first?.consent).toEqual(
+    what && { name: 'kubernetes', what: `this upgrades the cluster ${what}, and cannot be undone` },
+  );
+});
+
 test('a worker that is left out limits the upgrade to three minor versions beyond its own', async () => {
   const cluster = { servers: ['1.31.4'], kubelet: '1.30.3', skippedHosts: ['wn01'] };
   const error = await findStages(cluster, '1.34.3').catch((thrown: unknown) => thrown);

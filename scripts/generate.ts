@@ -9,7 +9,6 @@ import { declaredTests } from './evidence/declarations.ts';
 import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { hostPathsTable } from './host-paths.ts';
-import { byRoleVar, findInitValues, readStarterVars, withInitValues } from './init-vars.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
 import { loadRoleSchema, roleNames } from './roles.ts';
 import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
@@ -31,15 +30,12 @@ const groupVars = Object.entries(clusterVars.shape).map(([name, schema]) => ({
   name,
   rows: varRows(z.strictObject({ [name]: schema })),
 }));
-const groupVarRows = groupVars.flatMap(({ rows }) => rows);
-const initValues = findInitValues(readStarterVars(), groupVarRows);
-const initRows = withInitValues(groupVarRows, initValues).filter(({ initValue }) => initValue !== undefined);
 
 /** Returns one table for each large top-level map of the group vars, and one for all other vars. */
 function groupVarsTables(): string {
   const groups = groupVars.map(({ name, rows }) => ({
     name,
-    rows: mergeRepeatedRows(withInitValues(rows, initValues)),
+    rows: mergeRepeatedRows(rows),
   }));
   const others = groups.filter(({ rows }) => rows.length < minimumRows).flatMap(({ rows }) => rows);
   return [...groups.filter(({ rows }) => rows.length >= minimumRows), { name: 'Other vars', rows: others }]
@@ -82,7 +78,7 @@ function loadSharedVars(): Promise<readonly TopLevelVar[]> {
 
 async function sharedVarsTable(): Promise<string> {
   const sharedRows = (await loadSharedVars()).flatMap(({ rows }) => rows);
-  return formatVarRows(withInitValues(sharedRows, byRoleVar(initValues)));
+  return formatVarRows(sharedRows);
 }
 
 /** The maps of the group vars that have a table of their own, with the names that a role would give their keys. */
@@ -110,7 +106,6 @@ export const generatedFiles: readonly GeneratedFile[] = [
     path: 'docs/migrating/kubespray.md',
     update: (page) => replaceSection(replaceSection(page, 'mappings', mappingsTable), 'unsupported', unsupportedTable),
   },
-  { path: 'docs/getting-started.md', update: (page) => replaceSection(page, 'vars', formatVarRows(initRows)) },
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
   { path: 'docs/security.md', update: (page) => replaceSection(page, 'paths', hostPathsTable) },
   { path: sharedVarsPage, update: async (page) => replaceSection(page, 'vars', await sharedVarsTable()) },

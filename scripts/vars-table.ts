@@ -22,8 +22,6 @@ export interface Row {
   readonly names: readonly string[];
   readonly type: string;
   readonly defaultValue: string;
-  /** What `init` writes for this var. */
-  readonly initValue?: string;
   readonly description: string;
 }
 
@@ -59,14 +57,12 @@ export function varRows(schema: ZodType): readonly Row[] {
 
 export function formatVarRows(rows: readonly Row[]): string {
   if (rows.length === 0) return 'None.';
-  const hasInitValues = rows.some(({ initValue }) => initValue !== undefined);
   return markdownTable([
-    ['Var', 'Type', 'Default', ...(hasInitValues ? ['`init` writes'] : []), 'Description'],
-    ...rows.map(({ names, type, defaultValue, initValue = '', description }) => [
+    ['Var', 'Type', 'Default', 'Description'],
+    ...rows.map(({ names, type, defaultValue, description }) => [
       names.map((name) => `\`${name}\``).join(', '),
       type,
       defaultValue,
-      ...(hasInitValues ? [initValue] : []),
       description,
     ]),
   ]);
@@ -75,8 +71,8 @@ export function formatVarRows(rows: readonly Row[]): string {
 /** Rows that differ only in their name become one row with all the names, at the place of the first. */
 export function mergeRepeatedRows(rows: readonly Row[]): readonly Row[] {
   // Without a description, only vars of the same map belong together.
-  const keyOf = ({ names: [name = ''], type, defaultValue, initValue, description }: Row): string =>
-    JSON.stringify([type, defaultValue, initValue, description === '' ? name.replace(/[^.]*$/, '') : description]);
+  const keyOf = ({ names: [name = ''], type, defaultValue, description }: Row): string =>
+    JSON.stringify([type, defaultValue, description === '' ? name.replace(/[^.]*$/, '') : description]);
   return groupBy(rows, keyOf).flatMap(([, same]) =>
     same[0] === undefined ? [] : [{ ...same[0], names: same.flatMap(({ names }) => names) }],
   );

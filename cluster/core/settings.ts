@@ -13,8 +13,9 @@ export const buildAdmissionVars = ({ drain }: AdmissionVars) =>
   omitUndefined({ ignoreAdmissionErrors: drain?.ignoreAdmissionErrors });
 
 /** The var of every role that drains. */
-export const buildWorkloadVars = ({ drain }: { readonly drain?: { readonly workloadSeconds?: number | undefined } }) =>
-  omitUndefined({ workloadSeconds: drain?.workloadSeconds });
+export const buildWorkloadVars = ({ drain }: { readonly drain: { readonly workloadSeconds: number } }) => ({
+  workloadSeconds: drain.workloadSeconds,
+});
 
 /** The vars that select kube-proxy and its mode. */
 export interface KubeProxyVars {

@@ -19,6 +19,7 @@ import { observeEtcd } from './etcd.ts';
 import { networkingGuard } from './kubeadm/networking-guard.ts';
 import { type JoinedNode, type Observation, observationProbe } from './observation.ts';
 import { clusterDefaults, upgradeDefaults } from './running-defaults.ts';
+import { plainSecretsGuard } from './security/encryption-default.ts';
 
 const isExternalMember = (host: ClusterHost): boolean => usesExternalEtcd(host) && isEtcdMember(host);
 
@@ -181,8 +182,11 @@ const inventoryGuard = (command: CommandClass, ...checks: readonly Check[]): Gua
 /** Refuses a foreign host, an inventory that contradicts a joined node, diverged etcd members, and an operation that must finish first. */
 export const clusterGuard: Guard<ClusterVars> = allOf(inventoryGuard('configuration', checkNoChange), networkingGuard);
 
-/** `clusterGuard` for `upgrade`. */
-export const upgradeGuard: Guard<ClusterVars> = { ...clusterGuard, defaults: upgradeDefaults };
+/** `clusterGuard` for `upgrade`. It also refuses Secrets in plain text, unless `security.encryption` is false. */
+export const upgradeGuard: Guard<ClusterVars> = {
+  ...allOf(clusterGuard, plainSecretsGuard),
+  defaults: upgradeDefaults,
+};
 
 /** `clusterGuard` for the renewal of certificates, which an unfinished restore may need. */
 export const renewalGuard: Guard<ClusterVars> = inventoryGuard('renew', checkNoChange);

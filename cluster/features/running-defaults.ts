@@ -6,8 +6,11 @@ import { type ClusterHost, isClusterHost } from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 import { shutdownDelayDefault } from './certificates/shutdown-delay.ts';
 import { protectionsDefault } from './host/protections.ts';
+import { calicoDefault } from './network/plugins/calico-default.ts';
 import { hubbleRenewalDefault } from './network/plugins/hubble-renewal.ts';
 import { type Observation, observationProbe } from './observation.ts';
+import { containerdOrderDefault } from './runtime-default.ts';
+import { encryptionDefault } from './security/encryption-default.ts';
 import { outsideHostsDefault } from './topology/outside-hosts.ts';
 
 const runningDefaults: readonly RunningDefault<unknown>[] = [
@@ -15,6 +18,9 @@ const runningDefaults: readonly RunningDefault<unknown>[] = [
   outsideHostsDefault,
   shutdownDelayDefault,
   hubbleRenewalDefault,
+  encryptionDefault,
+  calicoDefault,
+  containerdOrderDefault,
 ];
 
 /** What a host has. */

@@ -31,7 +31,9 @@ const placeholders = { amd64: placeholder, arm64: placeholder };
 const toFiles = (table: string, sources: Sources): readonly ReleaseFile[] =>
   Object.entries(sources).map(([arch, { urls }]) => ({ table, arch, urls }));
 
-type FileVars = Pick<SourceVars, 'mirror' | 'versions'> & { readonly calico: { readonly variant: string } };
+type FileVars = Pick<SourceVars, 'mirror' | 'versions'> & {
+  readonly calico: { readonly variant?: string | undefined };
+};
 
 /** Lists the files of any release. A bundle gets no new releases, so its source is upstream, as in `lock`. */
 export function listReleaseFiles(key: ReleaseKey, version: string, given: FileVars): readonly ReleaseFile[] {

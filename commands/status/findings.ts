@@ -3,6 +3,7 @@ import { type ClusterHost, isControlPlane, isEtcdMember } from '../../cluster/co
 import { addonFindings } from '../../cluster/features/addons/status.ts';
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { typhaFindings } from '../../cluster/features/network/plugins/calico-default.ts';
 import { releaseFindings } from '../../cluster/features/release-notes.ts';
 import { encryptionFindings } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
@@ -34,7 +35,8 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...dataPlaneFindings(snapshot),
     ...addonsFindings(snapshot),
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
-    ...secretsFindings(snapshot, first.vars),
+    ...secretsFindings(snapshot, (snapshot.hosts.find(isControlPlane) ?? first).vars),
+    ...typhaFindings(snapshot.hosts),
     ...uncheckedKeyFindings(snapshot),
     ...availabilityFindings(snapshot),
     ...protectionFindings(snapshot),

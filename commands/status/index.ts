@@ -2,11 +2,13 @@ import type { Finding, Status } from '../../cluster/core/status.ts';
 import { isControlPlane } from '../../cluster/core/topology.ts';
 import { toAddonsSection } from '../../cluster/features/addons/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
+import { clusterDefaults } from '../../cluster/features/running-defaults.ts';
 import { toEncryptionSection } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findLeader, raftLag } from '../../kube/etcd/state.ts';
 import { badInput, type ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
+import { withDecidedVars } from '../../lib/play/decided-vars.ts';
 import { hasClusterVars } from '../hooks.ts';
 import { collectFindings } from './findings.ts';
 import {
@@ -28,7 +30,19 @@ export async function getStatus(
       fix: 'to detect drift, run `npx konverge site --check --exit-code`, which exits with 5 if a host would change',
     });
   }
-  return buildStatus(await takeSnapshot(context, drift));
+  return buildStatus(await takeSnapshot(await withRunningDefaults(context), drift));
+}
+
+/** Gives the unset vars the values that `site` would use. It reads no host that `--limit` leaves out. */
+async function withRunningDefaults(context: ReadContext<ClusterVars>): Promise<ReadContext<ClusterVars>> {
+  const selected = new Set(context.hosts.map(({ name }) => name));
+  const decided = await clusterDefaults.observe({
+    hosts: context.inventory,
+    // The snapshot reports the hosts that fail.
+    read: async (name, probe) => (selected.has(name) ? context.read(name, probe).catch(() => undefined) : undefined),
+  });
+  const [hosts, inventory] = [withDecidedVars(context.hosts, decided), withDecidedVars(context.inventory, decided)];
+  return { ...context, hosts, inventory };
 }
 
 /** Evaluates a snapshot and builds the status document. */

@@ -10,7 +10,7 @@ import {
 } from '../../lib/index.ts';
 import { familyOf, isAtLeast, networkOfFamily, problemIf, splitNetworks } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
-import type { CalicoState, IpPool, Modes } from './state.ts';
+import { type CalicoState, encapsulationOf, type IpPool, type Modes } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
 type Settings = Pick<CalicoVars, 'encapsulation' | 'mode' | 'version' | 'podSubnet'>;
@@ -21,9 +21,6 @@ export const desiredModes = ({ encapsulation, mode }: Pick<Settings, 'encapsulat
   vxlanMode: encapsulation === 'vxlan' ? mode : 'Never',
 });
 
-/** A pool without VXLAN gets its routes from BIRD, which runs only with `ipip`. */
-const encapsulationOf = ({ vxlanMode }: Modes): Encapsulation => (vxlanMode === 'Never' ? 'ipip' : 'vxlan');
-
 const isSameModes = (a: Modes, b: Modes): boolean => a.ipipMode === b.ipipMode && a.vxlanMode === b.vxlanMode;
 
 const docs = 'node_modules/konverge/roles/calico/README.md';
@@ -33,7 +30,10 @@ export async function checkCalicoChange(
   via: Pick<HostHandle, 'read'>,
   api: ApiServer,
   state: CalicoState,
-  { encapsulation, version }: { readonly encapsulation?: Encapsulation; readonly version?: string | undefined },
+  {
+    encapsulation,
+    version,
+  }: { readonly encapsulation?: Encapsulation | undefined; readonly version?: string | undefined },
 ): Promise<readonly Diagnostic[]> {
   const isDropping = version !== undefined && dropsAdminPolicies(state, version);
   const policies = isDropping ? await via.read(adminPoliciesProbe(api)) : [];

@@ -3,7 +3,7 @@ import { badInput } from '../../lib/index.ts';
 import { isDualStack, networkOfFamily } from '../../lib/internal.ts';
 import { namedObject } from '../manifests/kube-object.ts';
 import { desiredModes, ipv6Environment, withBothFamilies } from './changes.ts';
-import { mtuAnnotation } from './state.ts';
+import { mtuAnnotation, noTyphaService } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
 interface Settings extends CalicoVars {
@@ -38,7 +38,9 @@ export function calicoObjects(documents: readonly unknown[], settings: Settings)
       fix: 'point source.urls to the raw calico.yaml or calico-typha.yaml, not to a web page',
     });
   }
-  return objects.map((object) => patchObject(object, settings));
+  // Upstream's calico.yaml is calico-typha.yaml without these objects and the two references to them.
+  const wanted = objects.filter(({ metadata }) => settings.variant === 'typha' || metadata.name !== 'calico-typha');
+  return wanted.map((object) => patchObject(object, settings));
 }
 
 function patchObject(object: KubernetesObject, settings: Settings): KubernetesObject {
@@ -78,8 +80,10 @@ function annotatePods(object: KubernetesObject, settings: Settings): KubernetesO
   return { ...object, spec: { ...spec, template: withMtuAnnotation(spec.template, settings) } };
 }
 
-function patchConfigMap(object: KubernetesObject, { encapsulation, mtu, podSubnet }: CalicoVars): KubernetesObject {
+function patchConfigMap(object: KubernetesObject, settings: CalicoVars): KubernetesObject {
+  const { variant, encapsulation, mtu, podSubnet } = settings;
   const data = z.record(z.string(), z.string()).parse(object['data']);
+  if (variant === 'plain') data['typha_service_name'] = noTyphaService;
   if (encapsulation === 'vxlan') data['calico_backend'] = 'vxlan';
   if (mtu !== undefined) data['veth_mtu'] = String(mtu);
   const cniTemplate = data['cni_network_config'];
@@ -123,7 +127,7 @@ function patchNodeContainer(container: Container, settings: CalicoVars): Contain
   if (container.name === 'install-cni') return patchInstaller(container, settings);
   if (container.name !== 'calico-node') return container;
   const { ipipMode, vxlanMode } = desiredModes(settings);
-  const changed = withEnvironment(container, {
+  const changed = withEnvironment(settings.variant === 'plain' ? withoutTypha(container) : container, {
     CALICO_IPV4POOL_CIDR: networkOfFamily(settings.podSubnet, 'IPv4') ?? '',
     CALICO_IPV4POOL_IPIP: ipipMode,
     CALICO_IPV4POOL_VXLAN: vxlanMode,
@@ -147,6 +151,11 @@ function patchInstaller(container: Container, { hostPlugins }: CalicoVars): Cont
 function withEnvironment(container: Container, variables: Readonly<Record<string, string>>): Container {
   const others = envSchema.parse(container['env'] ?? []).filter(({ name }) => !(name in variables));
   return { ...container, env: [...others, ...Object.entries(variables).map(([name, value]) => ({ name, value }))] };
+}
+
+function withoutTypha(container: Container): Container {
+  const env = envSchema.parse(container['env'] ?? []);
+  return { ...container, env: env.filter(({ name }) => name !== 'FELIX_TYPHAK8SSERVICENAME') };
 }
 
 /** BIRD does not run with VXLAN, so a pod whose probes check it never becomes Ready. 3.33 has two dashes. */

@@ -11,6 +11,9 @@ export interface Modes {
   readonly vxlanMode: string;
 }
 
+/** A pool without VXLAN gets its routes from BIRD, which runs only with `ipip`. */
+export const encapsulationOf = ({ vxlanMode }: Modes): 'ipip' | 'vxlan' => (vxlanMode === 'Never' ? 'ipip' : 'vxlan');
+
 export interface IpPool extends Modes {
   readonly name: string;
   readonly cidr: string;
@@ -28,6 +31,8 @@ export interface CalicoState {
   /** Whether an earlier run changed the MTU. */
   readonly hasMtuAnnotation: boolean;
   readonly hasTypha: boolean;
+  /** Whether calico-config directs calico-node to Typha. Its objects stay after a change to `plain`. */
+  readonly usesTypha: boolean;
 }
 
 /** The DaemonSet calico-node. Its modes are those of the vars that were last applied. */
@@ -36,6 +41,9 @@ interface CalicoNode extends Modes {
   readonly image: string;
   readonly isReady: boolean;
 }
+
+/** The `typha_service_name` of a Calico without Typha. */
+export const noTyphaService = 'none';
 
 export const mtuAnnotation = 'konverge/veth-mtu';
 
@@ -55,7 +63,7 @@ const nodeSchema = z.object({
 });
 const configSchema = z.object({
   metadata: z.object({ annotations: z.record(z.string(), z.string()).default({}) }),
-  data: z.object({ veth_mtu: z.string().optional() }),
+  data: z.object({ veth_mtu: z.string().optional(), typha_service_name: z.string().optional() }),
 });
 
 const paths = [
@@ -66,7 +74,7 @@ const paths = [
 ];
 
 /** Why the state could not be read. */
-interface FailedRead {
+export interface FailedRead {
   readonly problem: string;
 }
 
@@ -104,6 +112,7 @@ function parseState(text: string): CalicoState {
     ipv6Pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv6'),
     node: node && toCalicoNode(node),
     hasTypha: selectItems(objects, z.object({ kind: z.literal('Service') })).length > 0,
+    usesTypha: config !== undefined && config.data.typha_service_name !== noTyphaService,
     mtu: config?.data.veth_mtu,
     hasMtuAnnotation: config?.metadata.annotations[mtuAnnotation] !== undefined,
   };

@@ -6,15 +6,23 @@ import { clusterShape } from '../kubeadm/settings.ts';
 export const defaultTyphaReplicas = 3;
 
 export const calicoSettings = z.strictObject({
-  /** `plain` omits Typha, and suits up to 50 nodes. Default: `typha`. */
-  variant: z.enum(['typha', 'plain']).default('typha').describe('plain omits Typha and suits up to 50 nodes'),
+  /** Typha has no TLS. Default: `plain`, but a running Calico keeps its Typha, and `typhaReplicas` implies it. */
+  variant: z
+    .enum(['typha', 'plain'])
+    .optional()
+    .describe('plain omits Typha and suits up to 50 nodes; default: plain, but a running Calico keeps its Typha'),
   typhaReplicas: z
     .int()
     .min(1)
     .default(defaultTyphaReplicas)
-    .describe('number of Typha replicas, capped at the number of nodes'),
-  /** Default: `ipip`. Prefer `vxlan`, which `init` writes and more networks carry. */
-  encapsulation: z.enum(['ipip', 'vxlan']).default('ipip').describe('encapsulation of pod traffic between nodes'),
+    .describe('number of Typha replicas, capped at the number of nodes; setting it implies the variant typha'),
+  /** Default: `vxlan`, or `ipip` with the mode `Never`. A running Calico keeps its own. */
+  encapsulation: z
+    .enum(['ipip', 'vxlan'])
+    .optional()
+    .describe(
+      'encapsulation of pod traffic; default: vxlan, or ipip with mode Never, but a running Calico keeps its own',
+    ),
   /** When pod traffic is encapsulated. Default: `Always`. */
   mode: z.enum(['Always', 'CrossSubnet', 'Never']).default('Always').describe('when pod traffic is encapsulated'),
   /** Of the pods' interfaces. Default: detected by Calico. */
@@ -51,4 +59,10 @@ export const calicoVars = calicoSettings.extend({
   apiPort: clusterShape.apiPort,
 });
 
-export type CalicoVars = z.output<typeof calicoVars>;
+export type CalicoInput = z.output<typeof calicoVars>;
+
+/** The vars with the result of `selectSettings`. */
+export interface CalicoVars extends CalicoInput {
+  readonly variant: NonNullable<CalicoInput['variant']>;
+  readonly encapsulation: NonNullable<CalicoInput['encapsulation']>;
+}

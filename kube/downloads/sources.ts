@@ -134,10 +134,11 @@ function findReleaseSources(release: Release, version: string, vars: MirrorVars)
 
 /** Returns the base name of the Calico manifest, which is also its name in `checksums`. */
 export function calicoManifestName({ calico }: Pick<CalicoVars, 'calico'>): 'calico' | 'calico-typha' {
-  return calico.variant === 'typha' ? 'calico-typha' : 'calico';
+  // The manifest with Typha serves both variants, so a lock file or a bundle needs only that one for an unset variant.
+  return calico.variant === 'plain' ? 'calico' : 'calico-typha';
 }
 
-type CalicoVars = SourceVars & { readonly calico: { readonly variant: string } };
+type CalicoVars = SourceVars & { readonly calico: { readonly variant?: string | undefined } };
 
 /** Returns the download of the Calico manifest at the release tag. @throws BadInput if no checksum is known */
 export function calicoManifest(vars: CalicoVars): Source {

@@ -71,7 +71,7 @@ async function tryToStart(drain: Drain, decide: Decide): Promise<Decision> {
   await drain.report(decision.shortfalls.map(({ message }) => message).join('; '));
   if (decision.action !== 'continue' || state === undefined) return decision;
 
-  await acceptShortfalls(drain, decision.accepted);
+  for (const shortfall of decision.accepted) acceptLowerCount(drain.note, shortfall);
   await recordCounts(drain, state, current);
   if (!state.unschedulable) await cordonNode(drain.host, node, drain.why, api);
   evicting.add(node);
@@ -169,21 +169,4 @@ export function acceptLowerCount(note: Context['note'] | undefined, { workload, 
   const { records } = getDrains();
   for (const [node, record] of records) records.set(node, withLowerCount(record, workload, ready));
   note?.(`${message}. None of its pods is unready, so it counts as scaled down`, { id: 'workload-not-recovered' });
-}
-
-/** Notes the workloads for which the drain no longer waits. */
-export async function acceptShortfalls(drain: Drain, shortfalls: readonly Shortfall[]): Promise<void> {
-  const reasons: string[] = [];
-  for (const shortfall of shortfalls) {
-    if (shortfall.mayBeScaledDown) acceptLowerCount(drain.note, shortfall);
-    else {
-      drain.timedOut.add(workloadName(shortfall.workload));
-      reasons.push(await explainShortfall(drain, shortfall));
-    }
-  }
-  if (reasons.length === 0) return;
-  drain.note?.(
-    `${drain.node} is drained although ${reasons.join('; ')}. To stop the run instead, set drain.workloadSeconds`,
-    { id: 'workload-not-recovered' },
-  );
 }

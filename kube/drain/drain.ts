@@ -58,8 +58,7 @@ export function drainedNode(
       ];
     },
     async apply(host, state) {
-      if (state !== undefined)
-        await runDrain({ ...options, ...connect(host, node), node, api, timedOut: new Set() }, state);
+      if (state !== undefined) await runDrain({ ...options, ...connect(host, node), node, api }, state);
     },
   };
 }

@@ -6,7 +6,7 @@ import { abbreviateNames, groupBy } from '../../lib/internal.ts';
 import { explain } from '../api/explain.ts';
 import { defineKubectl } from '../api/kubectl.ts';
 import { requestsProbe } from '../api/request.ts';
-import { acceptShortfalls, getDrains, listWorkloads, notRecoveredError } from './availability.ts';
+import { getDrains, listWorkloads, notRecoveredError } from './availability.ts';
 import { toBaselines } from './baselines.ts';
 import { budgetsProbe, findBlockingBudgets } from './budgets.ts';
 import { awaitControllerManager } from './controller-manager.ts';
@@ -50,7 +50,7 @@ async function evictOnce(drain: Drain, evictions: Evictions, decide: Decide): Pr
   const pods = await readRemaining(drain, evictions);
   evictions.targets = pods;
   const baselines = toBaselines(getDrains().records.values());
-  const isProtected = (name: string): boolean => baselines.get(name)?.isSpread === true && !drain.timedOut.has(name);
+  const isProtected = (name: string): boolean => baselines.get(name)?.isSpread === true;
   const workloads = listWorkloads(pods).filter((workload) => isProtected(workloadName(workload)));
   const replicas = await readReplicas(drain, workloads);
   const refusedAt = ({ uid }: PodSummary): number => refusals.get(uid)?.at ?? 0;
@@ -64,7 +64,6 @@ async function evictOnce(drain: Drain, evictions: Evictions, decide: Decide): Pr
   });
   if (decision.action !== 'wait') return decision;
 
-  await acceptShortfalls(drain, decision.accepted);
   const due = decision.evict.filter((pod) => Date.now() - refusedAt(pod) >= retryMs);
   await sendEvictions(drain, evictions, due);
   const jobs = due.filter(({ canEnd, isFailing, uid }) => canEnd && !isFailing && evicted.has(uid)).map(qualifiedName);

@@ -16,7 +16,7 @@ const annotation = 'konverge/evicted';
 const printMark = (node: string): Script =>
   printNodeIfExists(node, { output: `jsonpath={.metadata.annotations.${annotation}}` });
 
-export async function markForGate({ host, node, api, useMaxUnavailable, workloadSeconds = 0 }: Drain): Promise<void> {
+export async function markForGate({ host, node, api, useMaxUnavailable, workloadSeconds }: Drain): Promise<void> {
   const script = sh`[ -n "$(${printMark(node)})" ] || k annotate node ${node} --overwrite ${`${annotation}=-`}`;
   await host.run(lines(defineKubectl(api), script), { what: `mark ${node} as drained` });
   if (useMaxUnavailable && workloadSeconds > 0) getDrains().beforeGate.add(node);
@@ -37,19 +37,19 @@ function parseMark(node: string, mark: string): DrainRecord {
 
 interface Gate {
   readonly pauseSeconds?: number | undefined;
-  readonly workloadSeconds?: number | undefined;
+  readonly workloadSeconds: number;
   readonly useMaxUnavailable?: boolean | undefined;
   readonly note?: Context['note'];
 }
 
-export const hasGate = ({ pauseSeconds = 0, workloadSeconds = 0 }: Gate): boolean => pauseSeconds + workloadSeconds > 0;
+export const hasGate = ({ pauseSeconds = 0, workloadSeconds }: Gate): boolean => pauseSeconds + workloadSeconds > 0;
 
 /** If the Node is marked, waits for its workloads and pauses. Call it after the uncordon. @throws Refused on timeout */
 export async function passGate(
   via: HostHandle,
   api: ApiServer,
   node: string,
-  { pauseSeconds = 0, workloadSeconds = 0, useMaxUnavailable, note }: Gate,
+  { pauseSeconds = 0, workloadSeconds, useMaxUnavailable, note }: Gate,
 ): Promise<void> {
   const { records, beforeGate } = getDrains();
   beforeGate.delete(node);

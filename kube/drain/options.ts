@@ -2,16 +2,12 @@ import { z } from 'zod';
 import type { Context, Writer } from '../../lib/index.ts';
 import type { ClusterReader } from './replicas.ts';
 
-export const defaultWorkloadSeconds = 300;
-
 export const workloadSeconds = z
   .int()
   .min(0)
   .max(86_400)
-  .optional()
-  .describe(
-    `how long to wait for evicted replicas, before and after each drain, until the run stops; 0: no wait; unset: wait ${defaultWorkloadSeconds} s before a drain, then continue with a note`,
-  );
+  .default(900)
+  .describe('how long to wait for evicted replicas, before and after each drain, until the run stops; 0: no wait');
 
 export const useMaxUnavailable = z
   .boolean()
@@ -49,8 +45,6 @@ export interface Drain extends DrainOptions, ClusterReader {
   readonly node: string;
   /** The control-plane node that sends the requests. */
   readonly host: Writer;
-  /** The names of the workloads whose wait has timed out, so that the drain does not wait for them again. */
-  readonly timedOut: Set<string>;
   /** Shows what the drain is waiting for. */
   readonly report: (text: string) => Promise<void>;
 }

@@ -9,7 +9,6 @@
 import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
 import type { Baselines } from './baselines.ts';
 import { type Budgets, findBudgets } from './budgets.ts';
-import { defaultWorkloadSeconds } from './options.ts';
 import {
   type Controller,
   isBuiltIn,
@@ -43,7 +42,7 @@ export interface DrainRules {
   readonly node?: string;
   /** The time for jobs and evictions. In the stage `recover`, the minimum time for workloads. */
   readonly seconds: number;
-  readonly workloadSeconds?: number | undefined;
+  readonly workloadSeconds: number;
   readonly useMaxUnavailable?: boolean | undefined;
   readonly deleteUnmanagedPods?: boolean;
   readonly batchNodes?: readonly string[] | undefined;
@@ -168,7 +167,7 @@ function judge(round: Round, shortfall: Shortfall, isEvicting: boolean): Verdict
     return secondsWaited(round, operatorTimer(workload)) < Math.min(limit, operatorSeconds) ? 'awaited' : 'accepted';
   if (secondsWaited(round, workloadTimer(shortfall)) < limit) return 'awaited';
 
-  const mustRecover = (rules.workloadSeconds ?? 0) > 0 || (observed.stage === 'recover' && isBuiltIn(workload));
+  const mustRecover = rules.workloadSeconds > 0 || isBuiltIn(workload);
   return mustRecover ? 'failed' : 'accepted';
 }
 
@@ -204,7 +203,7 @@ const workloadTimer = ({ workload, nodes }: Shortfall): string =>
 const operatorTimer = (workload: Controller): string => `operator of ${workloadName(workload)}`;
 
 const getWorkloadLimit = ({ stage }: Observation, { seconds, workloadSeconds }: DrainRules): number =>
-  stage === 'recover' ? Math.max(seconds, workloadSeconds ?? 0) : (workloadSeconds ?? defaultWorkloadSeconds);
+  stage === 'recover' ? Math.max(seconds, workloadSeconds) : workloadSeconds;
 
 function findShortfalls(
   observed: Observation,

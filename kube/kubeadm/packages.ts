@@ -123,10 +123,7 @@ function describeDownload(probe: Probe<NodePackagesState>, { version, deb, rpm }
   };
 }
 
-/**
- * Holds kubernetes-cni, whose update would replace the plugins of role cni-plugins. It does so only after a change of
- * `cause`, so that the nodes of earlier releases stay as they are.
- */
+/** Holds kubernetes-cni, whose update would replace the plugins of role cni-plugins. `cause` installs it. */
 export function cniPackageHeld(cause: AnyResource): ReturnType<typeof pkg> {
   const name = 'kubernetes-cni';
   const held = pkg(name, { hold: true });
@@ -136,9 +133,8 @@ export function cniPackageHeld(cause: AnyResource): ReturnType<typeof pkg> {
     traits: { installsPackages: true },
     probe: held.probe,
     diff(state, prior) {
-      if (!prior.changed(cause)) return [];
       if (findPackage(state, name, false) !== undefined) return held.diff(state, prior);
-      return prior.check === true
+      return prior.check === true && prior.changed(cause)
         ? [{ path: `hold ${name}`, dependsOn: 'the package kubelet, which installs it' }]
         : [];
     },

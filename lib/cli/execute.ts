@@ -12,6 +12,7 @@ import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type HostStep, type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
+import { getValidationState } from '../inventory/problems.ts';
 import type { Host } from '../inventory/types.ts';
 import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
 import { type DecidedVars, isSameDecision, withDecidedVars } from '../play/decided-vars.ts';
@@ -240,11 +241,24 @@ async function runSelection<G extends string, V>(
   return exitCode;
 }
 
+/** If a var that the defaults read is not known yet, the plays are validated without them. */
+function assumeVars<G extends string, V>(
+  { guard }: Playbook<G, V>,
+  { hosts }: LoadedInventory<G, V>,
+): DecidedVars<unknown> {
+  try {
+    return guard?.defaults?.assume(hosts) ?? new Map();
+  } catch (error) {
+    if (findUnknownState(error) === undefined) throw error;
+    return new Map();
+  }
+}
+
 /** Builds the plays that the selection leaves, and validates their roles offline. @throws BadInput */
 async function selectAndValidate<G extends string, V>(
   { book, flags, plan, selection }: Invocation<G, V>,
   loaded: LoadedInventory<G, V>,
-  decided: DecidedVars<unknown> = book.guard?.defaults?.assume(loaded.hosts) ?? new Map(),
+  decided: DecidedVars<unknown> = assumeVars(book, loaded),
 ) {
   const inventory = { ...loaded, hosts: withDecidedVars(loaded.hosts, decided) };
   if (plan !== undefined) assertPlanHostsExist(plan, inventory.hosts);
@@ -308,10 +322,11 @@ function toRun<G extends string, V>(
     resumed,
     plays,
     guard: book.guard,
-    rebuild: async (observed) =>
-      isSameDecision(observed, decided)
-        ? undefined
-        : toRun(invocation, inventory, await selectAndValidate(invocation, inventory, observed)),
+    async rebuild(observed) {
+      if (isSameDecision(observed, decided)) return undefined;
+      getValidationState().hasContactedHosts = true;
+      return toRun(invocation, inventory, await selectAndValidate(invocation, inventory, observed));
+    },
     hooks,
     frontend,
   };

@@ -104,10 +104,8 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
     const { loaded, selection } = prepared;
     const [vars, ask] = [await readVarsArguments(flags.vars), createOperatorPrompt(view, interrupts)];
     const invocation = { inventory: loaded, diff: flags.diff, selection, vars, pool, ask };
-    const decided = await prepared.guard?.defaults?.observe(reader);
-    const final = { ...prepared, ...(decided && (await prepared.rebuild?.(decided))) };
+    const { final, hosts } = await observeVars(prepared, reader);
     progress = trackProgress(final);
-    const hosts = withDecidedVars(reader.hosts, decided ?? new Map());
     const run = createRun(final, { invocation, emit, interrupts, counts, journal: progress.journal, waits });
     reportResumedRun(final.resumed, emit, counts);
     refused = final.guard === undefined ? [] : await runGuard(run, final.guard, { hosts, read: reader.read });
@@ -128,21 +126,26 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const stopped = stop && work.describe(stop);
   const exitCode = computeExitCode(recap, { undeclared, events }, flags, interrupts.isRequested());
   const remaining = omitUndefined({ stopped, retry: exitCode === 130 ? undefined : retry.limit(stopped) });
+  const ms = performance.now() - startedAt;
 
-  emit({
-    type: 'run-end',
-    recap,
-    ...remaining,
-    ...(records && { undeclared }),
-    exitCode,
-    ms: performance.now() - startedAt,
-  });
+  emit({ type: 'run-end', recap, ...remaining, ...(records && { undeclared }), exitCode, ms });
   await view.close();
 
   const hasPlayStarted = stop?.cause !== 'guard' && stop?.cause !== 'plan';
   // Resuming a refused run would only repeat the refusal.
   finishRun(prepared, { exitCode, journal, events, suggestsResume: refused.length === 0, hasPlayStarted });
   return exitCode;
+}
+
+/** Returns the run and the hosts with the vars that the guard has decided from what the hosts have. */
+async function observeVars(
+  prepared: PreparedRun,
+  context: GuardContext<unknown>,
+): Promise<{ readonly final: PreparedRun; readonly hosts: GuardContext<unknown>['hosts'] }> {
+  const decided = await prepared.guard?.defaults?.observe(context);
+  if (decided === undefined) return { final: prepared, hosts: context.hosts };
+  const final = { ...prepared, ...(await prepared.rebuild?.(decided)) };
+  return { final, hosts: withDecidedVars(context.hosts, decided) };
 }
 
 /** What follows the events of a run through its plays. */

@@ -39,6 +39,23 @@ const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
       ? { ...vars, calico: { ...calico, enabled: true }, drain: { ...drain, evenAlone: false } }
       : undefined;
   },
+  (vars) => {
+    const { calico, drain } = vars;
+    if (!isPlainMap(calico) || !isPlainMap(drain)) return undefined;
+    const { workloadSeconds, ...others } = drain;
+    return {
+      ...vars,
+      calico: { variant: 'typha', encapsulation: 'ipip', ...calico },
+      drain: workloadSeconds === 900 ? others : drain,
+    };
+  },
+  (vars) => (vars['timezone'] === 'unchanged' ? { ...vars, timezone: 'UTC' } : undefined),
+  (vars) => {
+    const section = vars['chrony'];
+    if (!isPlainMap(section)) return undefined;
+    const { keepSources, ...chrony } = section;
+    return keepSources === true ? { ...vars, chrony: { ...chrony, pools: ['pool.ntp.org'] } } : undefined;
+  },
   undoVersion('containerd', '1.7.36', '1.7.34'),
   undoVersion('containerd', '2.0.15', '2.0.11'),
   undoVersion('containerd', '2.3.9', '2.2.7'),

@@ -3,6 +3,7 @@ import { shareReads } from '../../kube/api/shared-reads.ts';
 import { selectRegistry } from '../../kube/calico/changes.ts';
 import { calicoManifestPath } from '../../kube/calico/network.ts';
 import { rewriteImage } from '../../kube/calico/objects.ts';
+import { selectSettings } from '../../kube/calico/settings.ts';
 import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
 import { calicoVars } from '../../kube/calico/vars.ts';
 import { findHealthyControlPlane, hostApiServer } from '../../kube/control-plane/nodes.ts';
@@ -14,6 +15,7 @@ import { mirroredDownload, named, planned, rootFile } from '../../lib/internal.t
 const calicoImagesVars = calicoVars
   .pick({
     version: true,
+    variant: true,
     source: true,
     imageRegistry: true,
     formerRegistry: true,
@@ -63,7 +65,9 @@ async function pullManifestImages(context: Context, vars: CalicoImagesVars): Pro
   }
   const state = requireState(await via.read(calicoStateProbe(hostApiServer(via.host, vars))));
   const imageRegistry = selectRegistry(state, vars);
-  const refs = images.map((ref) => rewriteImage(ref, { ...vars, imageRegistry }));
+  const { variant } = selectSettings({ variant: vars.variant }, state);
+  const used = images.filter((ref) => variant === 'typha' || !ref.includes('/typha:'));
+  const refs = used.map((ref) => rewriteImage(ref, { ...vars, imageRegistry }));
   if (vars.kubernetes !== undefined && refs.includes(state.node?.image ?? '')) {
     // A node needs the images of pods that run elsewhere only if the drains of an upgrade may move them.
     const { nodes } = await via.read(clusterVersionsProbe(hostApiServer(via.host, vars)));

@@ -1,13 +1,14 @@
 import { calicoManifestPath, capTyphaReplicas } from '../../kube/calico/network.ts';
 import { calicoObjects } from '../../kube/calico/objects.ts';
+import { selectSettings } from '../../kube/calico/settings.ts';
 import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
-import { type CalicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
+import type { CalicoInput } from '../../kube/calico/vars.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
 import { type Context, defineRole } from '../../lib/index.ts';
 import { mirroredDownload, rootFile } from '../../lib/internal.ts';
 import { prepareChange } from './running-calico.ts';
-import { calicoInput, checkVars, chooseCalico } from './vars.ts';
+import { calicoInput, checkVars, chooseCalico, hasOwnReplicas } from './vars.ts';
 
 /**
  * Installs Calico as the cluster's network plugin. Run it on the control-plane nodes: only the first healthy one
@@ -20,7 +21,7 @@ export const calico = defineRole({
   async run(context, given) {
     const vars = await chooseCalico(context, given);
     const api = hostApiServer(context.host, vars);
-    const settings = { ...vars, typhaReplicas: capTyphaReplicas(vars, context.inventory) };
+    const settings = { ...vars, ...selectSettings(vars), typhaReplicas: capTyphaReplicas(vars, context.inventory) };
 
     // Every control-plane node downloads the manifest, so that any of them can apply it.
     const isApplied = await applyClusterManifest(context, vars, {
@@ -28,14 +29,16 @@ export const calico = defineRole({
       kept: mirroredDownload(calicoManifestPath, { ...rootFile, ...vars.source }),
       path: calicoManifestPath,
       sha256: vars.source.sha256,
-      objects: (documents) => calicoObjects(documents, settings),
+      // A bundle takes its images from these objects, and may be for a cluster that keeps its Typha.
+      objects: (documents) => calicoObjects(documents, { ...settings, variant: vars.variant ?? 'typha' }),
       // If the cluster is running, `prepare` runs first, and its result replaces `objects`.
       live: {
         probe: calicoStateProbe(api),
         async prepare(result) {
           const state = requireState(result ?? (await context.read(calicoStateProbe(api))));
-          const running = await prepareChange(context, api, state, vars);
-          return (documents) => calicoObjects(documents, { ...settings, ...running });
+          const kept = { ...settings, ...selectSettings(vars, state) };
+          const running = await prepareChange(context, api, state, kept);
+          return (documents) => calicoObjects(documents, { ...kept, ...running });
         },
       },
     });
@@ -45,9 +48,8 @@ export const calico = defineRole({
   },
 });
 
-function noteCappedReplicas(context: Context, vars: CalicoVars, replicas: number): void {
-  const isChosen = vars.noteCappedReplicas ?? vars.typhaReplicas !== defaultTyphaReplicas;
-  if (!isChosen || vars.variant !== 'typha' || replicas >= vars.typhaReplicas) return;
+function noteCappedReplicas(context: Context, vars: CalicoInput, replicas: number): void {
+  if (!hasOwnReplicas(vars) || vars.variant !== 'typha' || replicas >= vars.typhaReplicas) return;
 
   context.note(
     `calico.typhaReplicas is ${vars.typhaReplicas}, but Typha gets ${replicas}: each replica needs its own node`,

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { type CalicoVars, calicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
+import { type CalicoInput, calicoVars, defaultTyphaReplicas } from '../../kube/calico/vars.ts';
 import {
   type catalogueKeys,
   fromCatalogue,
@@ -39,7 +39,7 @@ const input = calicoVars.extend({
     ),
 });
 
-export interface ParsedVars extends CalicoVars {
+export interface ParsedVars extends CalicoInput {
   /** Set if the caller has chosen no release. */
   readonly defaults?: { readonly given: GivenVars; readonly catalogue: SourceVars };
 }
@@ -57,7 +57,7 @@ export const calicoInput = input.transform(
 );
 
 /** Returns the vars with the release to install, which may be the one that the cluster runs, and notes its security faults. */
-export async function chooseCalico(context: Context, { defaults, ...vars }: ParsedVars): Promise<CalicoVars> {
+export async function chooseCalico(context: Context, { defaults, ...vars }: ParsedVars): Promise<CalicoInput> {
   const chosen = defaults && (await chooseCatalogue('calico', context, defaults.catalogue));
   const release = defaults === undefined || chosen === undefined ? vars : complete(defaults.given, chosen);
   noteSecurityFault(context, 'calico', { version: release.version, isRoleDefault: defaults !== undefined });
@@ -65,7 +65,10 @@ export async function chooseCalico(context: Context, { defaults, ...vars }: Pars
   return defaults === undefined ? release : { refuseDowngrade: true, ...release };
 }
 
-function complete(vars: GivenVars, catalogue: SourceVars): CalicoVars {
+export const hasOwnReplicas = (vars: Pick<CalicoInput, 'noteCappedReplicas' | 'typhaReplicas'>): boolean =>
+  vars.noteCappedReplicas ?? vars.typhaReplicas !== defaultTyphaReplicas;
+
+function complete(vars: GivenVars, catalogue: SourceVars): CalicoInput {
   const version = resolveVersion('calico', vars, catalogue);
   const release = { ...withVersion(catalogue, 'calico', version), calico: vars };
   const source = vars.source ?? findCalicoManifest(release);
@@ -81,6 +84,7 @@ function complete(vars: GivenVars, catalogue: SourceVars): CalicoVars {
   return {
     ...(vars.imageRegistry === undefined && registries),
     ...vars,
+    ...(vars.variant === undefined && hasOwnReplicas(vars) && { variant: 'typha' }),
     version,
     source,
     imageRegistry: vars.imageRegistry ?? registries.imageRegistry,
@@ -88,7 +92,7 @@ function complete(vars: GivenVars, catalogue: SourceVars): CalicoVars {
   };
 }
 
-export function checkVars(vars: CalicoVars, _host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
+export function checkVars(vars: CalicoInput, _host: HostView, inventory: readonly HostView[]): readonly Diagnostic[] {
   const { source, variant, encapsulation, mode, typhaReplicas } = vars;
 
   return [

@@ -8,7 +8,7 @@ import { findProblems, preconditions } from './checks.ts';
 import { checkKubernetesSettings, configFile } from './config-file.ts';
 import { noteMirrorPaths, noUnusedCredentials, registryFiles } from './hosts-toml.ts';
 import { trackLeftovers } from './leftovers.ts';
-import { renderUnit, unitName } from './unit.ts';
+import { renderUnit, startOrder, unitName } from './unit.ts';
 import { containerdVars } from './vars.ts';
 
 const members = ['bin/containerd', 'bin/ctr', 'bin/containerd-shim-runc-v2'];
@@ -58,6 +58,7 @@ export const containerd = defineRole({
         service(unitName, { enabled: true, running: true, restartOn }),
         waitForCri,
       ),
+      startOrder(vars),
     );
 
     // Removes files with credentials. This follows withRollback, which may need the proxy's file.

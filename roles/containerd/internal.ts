@@ -13,5 +13,5 @@ export { configVersion, containerdRoot, directoriesCanChange, plugins, registryF
 export { needsLoginsInConfig, renderConfig } from './config-file.ts';
 export { renderRegistries } from './hosts-toml.ts';
 export { formatToml, mergeTables, readToml, type Table, tableWith, tryParseToml } from './toml.ts';
-export { defaultLimits, renderUnit, sliceCgroup } from './unit.ts';
+export { defaultLimits, orderedUnitProbe, renderUnit, sliceCgroup } from './unit.ts';
 export { conflictingPackages, containerdSettings, containerdVars } from './vars.ts';

@@ -1,6 +1,7 @@
 import { defaultContainerdRoot } from '../../kube/containerd/directories.ts';
 import { proxyEnvironment } from '../../kube/containerd/proxy.ts';
-import type { RoleContext } from '../../lib/index.ts';
+import { type AnyResource, type Probe, type RoleContext, sh, unit, unitAbsent } from '../../lib/index.ts';
+import { named } from '../../lib/internal.ts';
 import { containerdRoot } from './config.ts';
 import type { ContainerdVars } from './vars.ts';
 
@@ -25,6 +26,26 @@ export function findRootMount(vars: ContainerdVars): string | undefined {
   const root = containerdRoot(vars);
   return root === defaultContainerdRoot ? undefined : root;
 }
+
+const orderDropIn = 'konverge-order';
+const order = '# Kept by konverge; changes made here are undone.\n[Unit]\nAfter=dbus.service\nBefore=kubelet.service\n';
+
+/** Orders containerd, also when it restarts with the kubelet or the host shuts down. systemd needs no restart for that. */
+export const startOrder = ({ startsBeforeKubelet }: ContainerdVars): AnyResource =>
+  startsBeforeKubelet === undefined
+    ? unit(unitName, { dropIn: orderDropIn, content: order })
+    : unitAbsent(unitName, { dropIn: orderDropIn });
+
+const unitFile = `/etc/systemd/system/${unitName}`;
+
+/** Reads whether konverge has written the order into the unit itself. */
+export const orderedUnitProbe: Probe<boolean> = {
+  script: named(
+    'containerd-order',
+    sh`if grep -qs '^# Kept by konverge' ${unitFile} && grep -qx Before=kubelet.service ${unitFile}; then echo ordered; fi`,
+  ),
+  parse: (out) => out.includes('ordered'),
+};
 
 /** Returns the text of containerd.service. */
 export function renderUnit({ template }: Pick<RoleContext, 'template'>, vars: ContainerdVars): string {

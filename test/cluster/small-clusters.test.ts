@@ -87,8 +87,11 @@ test.each([
 });
 
 test.each([
-  ['', { pools: ['pool.ntp.org'], servers: [] }],
-  ['chrony: { waitForSync: 5 }', { pools: ['pool.ntp.org'], servers: [] }],
+  ['', { pools: [], servers: [], keepSources: true }],
+  ['chrony: { waitForSync: 5 }', { pools: [], servers: [], keepSources: true }],
+  ['chrony: { keepSources: false }', { pools: ['pool.ntp.org'], servers: [] }],
+  ['chrony: { allow: [10.0.0.0/8] }', { pools: ['pool.ntp.org'], servers: [] }],
+  ['chrony: { nts: true }', { pools: ['pool.ntp.org'], servers: [] }],
   ['chrony: { servers: [10.0.0.9] }', { pools: [], servers: ['10.0.0.9'] }],
 ])('the time sources with %j', async (vars, expected) => {
   expect((await load({ controlPlane: ['a'] }, vars)).hosts[0]?.vars.chrony).toMatchObject(expected);

@@ -106,6 +106,10 @@ describe('install', () => {
     expect(readPods()).toBe(pods);
   });
 
+  it('Calico has no Typha', () => {
+    expect(kubectl('-n kube-system get deployment calico-typha --ignore-not-found -o name')).toBe('');
+  });
+
   it('a Secret is encrypted in etcd', () => {
     kubectl('create secret generic test --from-literal=password=canary');
     expect(readSecretKey()).not.toBe('');
@@ -121,7 +125,7 @@ it.runIf(canUpgrade)(
       const moment = 'kubelet-upgrade cp2';
       const killed = await killAt(atMoment([moment]), konvergeArgs('upgrade', '--json'), project);
       expect(killed).toEqual({ killedAt: moment, failures: [] });
-      const { stdout } = konverge('upgrade', '--json', '-e', 'drain.workloadSeconds=300', '-e', 'drain.pauseSeconds=1');
+      const { stdout } = konverge('upgrade', '--json', '-e', 'drain.pauseSeconds=1');
       expect(stdout).toContain('gate after worker1');
     });
     expectWorkingCluster();

@@ -22,7 +22,7 @@ export function setVersion(version: string): void {
   const etcd = version.startsWith('1.33.') ? { etcdImage: { imageTag: '3.5.32-0' } } : {};
   setVars(project, {
     versions: { ...overrides.versions, kubernetes: version },
-    kubeadm: { ...overrides.kubeadm, repairDrift: true, ...etcd },
+    kubeadm: { ...overrides.kubeadm, ...etcd },
   });
 }
 

@@ -25,8 +25,9 @@ import type { Shape } from '../lab/shape.ts';
 
 /** One machine grows to three that do everything, shrinks again, and is upgraded. Only the inventory changes. */
 
-const one: Shape = { controlPlane: ['xn04'] };
+const one: Shape = { controlPlane: ['xn04'], vars: { calico: { variant: 'typha' } } };
 const three: Shape = {
+  ...one,
   controlPlane: ['xn04', 'xn05', 'xn06'],
   hostVars: { xn06: { node: { taints: { dedicated: 'db:PreferNoSchedule' } } } },
 };

@@ -21,8 +21,9 @@ import { listDifferences, takeSnapshot } from './node-snapshot.ts';
  */
 
 const host = 'xn04';
-// Without a value, firewall would keep the rules of a sample.
-const base = { ...overridesWithHelm, firewall: 'off', verify: { stableSeconds: 0 } };
+// Without these vars, the host would keep the firewall rules, the time zone and the encryption that a test has set.
+const explicit = { firewall: 'off', timezone: 'UTC', security: { encryption: false } };
+const base = { ...overridesWithHelm, ...explicit, verify: { stableSeconds: 0 } };
 
 function trySite(vars: readonly (Vars | undefined)[], ...args: string[]): SiteRun {
   const inventory = useShape({ controlPlane: [host], vars: withVars(base, ...vars) });

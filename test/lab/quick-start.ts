@@ -59,7 +59,7 @@ export function createProject(folder: string, source: string, shape: Shape, { la
     names.map((name) => `${labNames ? `${name}=` : ''}${addressIn(shape, name)}`).join(',');
   const machines = ['--control-plane', addresses(shape.controlPlane), '--workers', addresses(shape.workers)];
   run(folder, 'npx', ['konverge', 'init', ...machines, ...loginFlags]);
-  // An earlier release neither writes nor accepts this var.
+  // Only some earlier releases write this var.
   const written = parseDocument(readFileSync(join(folder, 'group_vars/all.yaml'), 'utf8'));
   const kubeadm = { ...overrides.kubeadm, ...(written.hasIn(['kubeadm', 'repairDrift']) && { repairDrift: true }) };
   setVars(folder, {

@@ -7,28 +7,36 @@ import { chronySettings, hasSources, timezoneVar } from '../../../roles/chrony/i
 import { kernelModules } from '../../../roles/sysctl/internal.ts';
 import { findPemProblem } from '../../core/fields.ts';
 
-const defaultPool = 'pool.ntp.org';
-const { servers, pools } = chronySettings.shape;
+export const defaultPool = 'pool.ntp.org';
+const { shape } = chronySettings;
 
-/** The role's settings, with a public pool if the operator names no source. */
+/** Without a source, the host keeps its own. Settings that need konverge's chrony.conf get a public pool instead. */
+function withDefaultSources(input: z.input<typeof chronySettings>): z.input<typeof chronySettings> {
+  const { servers = [], pools = [], allow = [], keepSources, nts, extra } = input;
+  if (keepSources === true || hasSources({ servers, pools, extra })) return input;
+  const needsFile = keepSources === false || allow.length > 0 || nts === true || Boolean(extra);
+  if (!needsFile) return { ...input, keepSources: true };
+  const isListed = input.servers !== undefined || input.pools !== undefined;
+  return isListed ? input : { ...input, pools: [defaultPool] };
+}
+
 export const chrony = z
   .strictObject({
     ...chronySettings.shape,
-    servers: servers.unwrap().optional().describe('NTP servers'),
-    pools: pools
+    servers: shape.servers.unwrap().optional().describe('NTP servers'),
+    pools: shape.pools
       .unwrap()
       .optional()
-      .describe(`NTP pools; default: ${defaultPool}, unless servers or keepSources is set`),
+      .describe(`NTP pools; without a source, allow, nts, extra and keepSources: false use ${defaultPool}`),
+    keepSources: shape.keepSources.describe(
+      "if the vars name no source, keep the host's time service and its configuration; default: true",
+    ),
   })
-  .transform((input): z.input<typeof chronySettings> => {
-    const isListed = input.servers !== undefined || input.pools !== undefined;
-    const hasSource = isListed || input.keepSources === true || hasSources({ ...input, servers: [], pools: [] });
-    return hasSource ? input : { ...input, pools: [defaultPool] };
-  })
+  .transform(withDefaultSources)
   .pipe(chronySettings)
   .prefault({});
 
-export const timezone = timezoneVar.default('UTC').describe('time zone of the hosts, or unchanged');
+export const timezone = timezoneVar.default('unchanged').describe('time zone of the hosts, such as UTC');
 
 const baseUrl = encryptable(fields.baseUrl);
 

@@ -12,6 +12,7 @@ import { resolveMirror } from '../../core/mirrors.ts';
 import { type ClusterHost, isControlPlane, isNode, servesBundle } from '../../core/topology.ts';
 import { usesAddons } from '../addons/status.ts';
 import { getRequirements } from '../host/requirements.ts';
+import { defaultPool } from '../host/schema.ts';
 import { usesHelm } from '../runtime.ts';
 import { getAuditLogSpace } from '../security/audit.ts';
 import { getSecuritySetting } from '../security/schema.ts';
@@ -69,9 +70,11 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
   'time-sources': {
     known: chronyFiles,
     wanted: ({ vars }) => onlyIf(hasSources(vars.chrony), ...chronyFiles),
-    exists: hasHeader,
+    // A file with only the public pool needs no note: the vars have never named that source.
+    exists: (path) =>
+      sh`${hasHeader(path)} && grep -E '^(server|pool|peer|refclock|sourcedir|confdir|include|allow) ' ${path} | grep -qvE ${`^pool +${defaultPool} `}`,
     describe: (path) =>
-      `chrony.keepSources keeps the settings of earlier vars in ${path}; restore its oldest backup, ${path}.*~, and restart chrony`,
+      `the vars name no time source, so the host keeps the settings of earlier vars in ${path}; restore its oldest backup, ${path}.*~, and restart chrony`,
   },
   'package-mirror': {
     known: [...debianSources, ...rockySources],

@@ -1,3 +1,4 @@
+import { maxNodesWithoutTypha } from '../../../kube/calico/settings.ts';
 import { defaultTyphaReplicas } from '../../../kube/calico/vars.ts';
 import type { Problem } from '../../../lib/index.ts';
 import { formatCount, getAtPath, isAtLeast } from '../../../lib/internal.ts';
@@ -109,8 +110,6 @@ function checkCniPlugins({ cniPlugins: { plugins } }: ClusterVars, cluster: Clus
   );
 }
 
-const plainLimit = 50;
-
 /** Checks that each Typha replica has a node (the role lowers the default to fit), and recommends Typha for large clusters. */
 const checkCalico: ClusterCheck = (all) => {
   const hosts = all.filter(isNode);
@@ -125,8 +124,9 @@ const checkCalico: ClusterCheck = (all) => {
       fix: `use at most ${hosts.length}, or set calico.variant: plain`,
     });
   }
-  if (variant === 'plain' && hosts.length > plainLimit) {
-    const message = `Calico without Typha is not recommended for ${hosts.length} nodes`;
+  if (variant !== 'typha' && hosts.length > maxNodesWithoutTypha) {
+    const unset = variant === undefined ? 'is not set, so a new cluster gets no Typha; ' : '';
+    const message = `${unset}Calico without Typha is not recommended for ${hosts.length} nodes`;
     problems.push({ path: ['calico', 'variant'], message, fix: 'set it to typha', severity: 'note' });
   }
   return problems;

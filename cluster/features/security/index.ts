@@ -132,7 +132,7 @@ const titles = {
 
 /**
  * Returns a play that applies `security.encryption`: `prepare` belongs before nodes join, and `finish` after the role
- * control-plane-config. Neither has a step if the var is unset.
+ * control-plane-config. Neither has a step if the var is still unset after the playbook's guard, as for a cluster in plain text.
  */
 export function encryptionPlay(
   step: keyof typeof titles,

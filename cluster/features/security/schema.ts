@@ -8,7 +8,9 @@ import { cisExceptionsSetting, profileSetting } from './profile.ts';
 
 const encryptionSetting = z
   .boolean()
-  .describe('true encrypts Secrets in etcd, and false decrypts them; default: off, but refuses an encrypted cluster');
+  .describe(
+    'true encrypts Secrets in etcd, and false decrypts them; default: true, but a running cluster stays as it is',
+  );
 
 export const security = z
   .strictObject({

@@ -13,6 +13,7 @@ import { omitUndefined } from '../../../lib/internal.ts';
 import { createFinding, type Finding, type Status, withHost } from '../../core/status.ts';
 import { type ClusterHost, externalEtcd, getApiServer } from '../../core/topology.ts';
 import type { ClusterVars } from '../../vars.ts';
+import { isEncryptionUnset, plainSecrets } from './encryption-default.ts';
 import { getSecuritySetting } from './schema.ts';
 
 interface NodeEncryption extends EncryptionState {
@@ -88,26 +89,21 @@ export function encryptionFindings(snapshot: EncryptionSnapshot, vars: ClusterVa
   const { nodes } = snapshot;
   if (nodes.length === 0) return [];
   return [
-    ...stateFindings(nodes, getSecuritySetting(vars, 'encryption')),
+    ...stateFindings(nodes, vars),
     ...nodes.filter(usesKeyFile).flatMap(nodeFindings),
     ...storedFindings(snapshot),
   ];
 }
 
-function stateFindings(nodes: readonly NodeEncryption[], setting: boolean | undefined): readonly Finding[] {
+function stateFindings(nodes: readonly NodeEncryption[], vars: ClusterVars): readonly Finding[] {
+  const setting = getSecuritySetting(vars, 'encryption');
   const state = getState(nodes);
   const fix = 'npx konverge site';
   if (state === 'changing') return [describeChange(nodes)];
-  if ((state === 'on') === (setting === true)) return [];
-  if (state !== 'on') return [warning("security.encryption is true, but konverge's keys are not in use", fix)];
-  return setting === false
-    ? [warning('security.encryption is false, but the Secrets are still encrypted', fix)]
-    : [
-        warning(
-          'the Secrets are encrypted, but security.encryption is not set',
-          'set it to true, or to false to decrypt',
-        ),
-      ];
+  if (state === 'on')
+    return setting === false ? [warning('security.encryption is false, but the Secrets are still encrypted', fix)] : [];
+  if (setting === true) return [warning("security.encryption is true, but konverge's keys are not in use", fix)];
+  return state === 'off' && isEncryptionUnset(vars) ? [warning(plainSecrets.message, plainSecrets.fix)] : [];
 }
 
 function describeChange(nodes: readonly NodeEncryption[]): Finding {

@@ -1,6 +1,8 @@
+import { fileExistsProbe } from '../../../kube/api/record.ts';
 import { hostApiServer, requireControlPlane } from '../../../kube/control-plane/nodes.ts';
 import { hasGate, passGate } from '../../../kube/drain/gate.ts';
 import { etcdPrerequisite } from '../../../kube/etcd/versions.ts';
+import { kubeletConf } from '../../../kube/paths.ts';
 import {
   type HostSet,
   hostSet,
@@ -103,10 +105,12 @@ export const drainGateStep: Step<ClusterVars> = tasks<ClusterVars>(
       if (drain.pauseSeconds) context.note(`after a drain: pause for ${drain.pauseSeconds} s`);
       return;
     }
+    // Hosts can be patched before there is a cluster.
+    if (!(await context.read(fileExistsProbe(kubeletConf)))) return;
     const via = await requireControlPlane(context, access, 'recover a control-plane node, then run again');
     await passGate(via, hostApiServer(via.host, access), context.host.name, { ...drain, note: context.note });
   },
-  { when: (host) => isNode(host) && (host.vars.drain.pauseSeconds ?? host.vars.drain.workloadSeconds) !== undefined },
+  { when: (host) => isNode(host) && hasGate(host.vars.drain) },
 );
 
 /** Checks that every worker has the label that `drain.batchLabel` names. */

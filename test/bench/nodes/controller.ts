@@ -1,10 +1,9 @@
 // Runs one command's checks, or the joins or drains, on an inventory of simulated workers, and prints its own figures as JSON.
 // usage: controller.ts COMMAND WORKERS API_PORT SECONDS RESTARTS_DIR
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import pLimit from 'p-limit';
-import { parse } from 'yaml';
 import { z } from 'zod';
 import { drainGateStep } from '../../../cluster/features/upgrade/index.ts';
 import { roleVars } from '../../../cluster/role-vars.ts';
@@ -28,7 +27,6 @@ import { nodeDrained } from '../../../roles/node-drained/index.ts';
 import { upgradePreflight } from '../../../roles/upgrade-preflight/index.ts';
 import { verify } from '../../../roles/verify/index.ts';
 import { verifyPreflight } from '../../../roles/verify/internal.ts';
-import { root } from '../comparison.ts';
 import { listWorkers } from './hosts.ts';
 import { nextVersion, version } from './objects.ts';
 import { createStubSession } from './stub-hosts.ts';
@@ -81,9 +79,7 @@ const workers = listWorkers(count).map((worker) =>
 );
 // The upgrade is to the next patch release, so that every Node is to be drained.
 const kubernetes = command === 'upgrade' || command === 'drain' ? nextVersion : version;
-// Each revision drains with the vars that its `init` writes.
-const starter: unknown = parse(readFileSync(join(root, 'starter/cluster/group_vars/all.yaml'), 'utf8'));
-const { drain } = z.object({ drain: z.unknown().optional() }).parse(starter);
+const drain = { workloadSeconds: 900, useMaxUnavailable: true };
 mkdirSync(join(folder, 'group_vars'), { recursive: true });
 writeFileSync(
   join(folder, 'group_vars/all.yaml'),

@@ -31,7 +31,7 @@ export const flagCases: readonly InvalidCase[] = [
     api,
     nodePorts,
     '2000-7000',
-    '2000-7000 contains 5473/tcp (calico-typha), 6443/tcp (kube-apiserver), 2379/tcp (etcd), 2380/tcp (etcd), 2381/tcp (etcd)',
+    '2000-7000 contains 4789/udp (calico-node), 5473/tcp (calico-typha), 6443/tcp (kube-apiserver), 2379/tcp (etcd), 2380/tcp (etcd), 2381/tcp (etcd)',
     'use a range without',
   ),
   flag(

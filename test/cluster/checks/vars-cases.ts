@@ -195,7 +195,7 @@ export const varsCases: readonly InvalidCase[] = [
   ],
   [
     'no time server',
-    replaceVars('{ pools: [ntp.aliyun.com] }', '{ pools: [] }'),
+    replaceVars('{ pools: [ntp.aliyun.com] }', '{ pools: [], keepSources: false }'),
     'group_vars/all.yaml:14:1  chrony: has no NTP server',
     'fix: set servers or pools',
   ],

@@ -16,7 +16,7 @@ test.each([
     { reserved: { cpuList: '0-7', cpus: 0.5, memory: 9216 }, managesFirewall: true },
   ],
   ['network: { plugin: none }', { calico: undefined, tunnelModule: undefined }],
-  ['firewall: rules\nfirewalld: { extra: [2222/tcp] }', { publicPorts: ['2222/tcp'], tunnelModule: 'ipip' }],
+  ['firewall: rules\nfirewalld: { extra: [2222/tcp] }', { publicPorts: ['2222/tcp'] }],
   ['containerd: { root: /data/containerd }', { containerdRoot: '/data/containerd', overlayfs: true }],
   ['etcd: { dataDir: /data/etcd }', { etcdDataDir: '/data/etcd', stackedEtcd: true, publicPorts: undefined }],
   [

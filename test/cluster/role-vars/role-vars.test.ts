@@ -1,16 +1,19 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { clusterDefaults } from '../../../cluster/features/running-defaults.ts';
 import { isSecret } from '../../../lib/core/secret.ts';
 import { createCluster } from '../../../lib/inventory/cluster.ts';
+import { withDecidedVars } from '../../../lib/play/decided-vars.ts';
 import { site } from '../../../playbooks/site.ts';
 import { loadFixture } from '../../support/inventory.ts';
 import { inventories } from '../inventories.ts';
 
-/** The vars of each role that site runs on a host. */
+/** The vars of each role that site runs on a host of a new cluster. */
 type RoleVars = Record<string, unknown>;
 
 async function collectRoleVars(inventory: string, hostName: string): Promise<RoleVars> {
-  const loaded = await loadFixture(inventories[inventory]);
+  const given = await loadFixture(inventories[inventory]);
+  const loaded = { ...given, hosts: withDecidedVars(given.hosts, clusterDefaults.assume(given.hosts)) };
   const entries = site
     .build(createCluster(loaded, ['etcd']))
     .flatMap(({ hosts, steps }) =>
@@ -83,7 +86,10 @@ test('a worker gets no control-plane roles or ports', async () => {
       requirements.etcdDataDir: unset
     preflight, firewalld
       ports: -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp -2379/tcp -2380/tcp -2381/tcp
-    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
+    kubeadm-files, kube-images, kubeadm-join
+      apiServer.extraArgs.encryption-provider-config: unset
+      apiServer.extraArgs.encryption-provider-config-automatic-reload: unset
+    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, secrets-encryption, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
       not run
     kubelet-config
       step: node"
@@ -101,7 +107,7 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
     kubeadm-files, kube-images, control-plane-repair, kubeadm-init, kubeadm-objects, kubeadm-join, control-plane-config
       etcd.dataDir: /data/etcd
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
-    backup-schedule, certificate-schedule, verify
+    secrets-encryption, backup-schedule, certificate-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     certificate-schedule
       managedEtcd: { group: etcd, certificateDays: 365 }
@@ -138,8 +144,8 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.stackedEtcd: false
       requirements.eviction: unset
     preflight, firewalld
-      ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
+      ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -4789/udp -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
+    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, secrets-encryption, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
       not run
     leftovers
       wanted: []
@@ -171,7 +177,7 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
 test('a single control-plane node is the only backend, and a manifest file replaces Calico', async () => {
   expect(await compare('one control plane', 'mn01')).toMatchInlineSnapshot(`
     "preflight, firewalld
-      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }
+      ports: -9099/tcp -4789/udp -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
@@ -210,7 +216,7 @@ test('a single control-plane node is the only backend, and a manifest file repla
   `);
   expect(await compare('one control plane', 'wn01')).toMatchInlineSnapshot(`
     "preflight, firewalld
-      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }
+      ports: -9099/tcp -4789/udp -5473/tcp -9098/tcp +{ what: 8472/udp, askedBy: hosts }
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
@@ -229,7 +235,7 @@ test('a single control-plane node is the only backend, and a manifest file repla
 test('an endpoint name and custom mirrors reach every role that uses them', async () => {
   expect(await compare('endpoint name and custom mirrors', 'mn01')).toMatchInlineSnapshot(`
     "preflight, firewalld
-      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+      ports: -9099/tcp -4789/udp -5473/tcp -9098/tcp
     preflight
       endpoint: k8s-api.test:8443
       repository.deb.uri: http://m.test/k8s/v1.29/deb/
@@ -316,7 +322,7 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
 test('network.plugin: none removes the network roles and ports', async () => {
   expect(await compare('no Calico', 'mn01')).toMatchInlineSnapshot(`
     "preflight, firewalld
-      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+      ports: -9099/tcp -4789/udp -5473/tcp -9098/tcp
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset
@@ -333,7 +339,7 @@ test('network.plugin: none removes the network roles and ports', async () => {
   `);
   expect(await compare('no Calico', 'wn01')).toMatchInlineSnapshot(`
     "preflight, firewalld
-      ports: -9099/tcp -179/tcp -ipencap -5473/tcp -9098/tcp
+      ports: -9099/tcp -4789/udp -5473/tcp -9098/tcp
     preflight
       requirements.calico: unset
       requirements.tunnelModule: unset

@@ -47,14 +47,6 @@ test('addresses and a user are enough', async () => {
   });
   expect(parse(read('group_vars/all.yaml'))).toEqual({
     versions: { kubernetes: expect.stringMatching(/^1\.\d+\.\d+$/) },
-    backup: { schedule: '01:30' },
-    calico: { encapsulation: 'vxlan' },
-    chrony: { keepSources: true },
-    kubeadm: { repairDrift: true },
-    containerd: { startsBeforeKubelet: true },
-    drain: { workloadSeconds: 900, useMaxUnavailable: true },
-    security: { encryption: true },
-    timezone: 'unchanged',
   });
 });
 

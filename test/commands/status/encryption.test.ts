@@ -51,11 +51,13 @@ test('an encrypted cluster shows its key, the age of the key, and the Secrets in
 
 test.each<[Answers, boolean | undefined, string | undefined, readonly RegExp[]]>([
   [{ nodes: [] }, true, undefined, []],
-  [{ nodes: ['joined'] }, undefined, 'off', []],
+  [{ nodes: ['joined'] }, undefined, 'off', [/^warning.*are not encrypted/]],
+  [{ nodes: ['joined'] }, false, 'off', []],
+  [{ nodes: [flag('/etc/own.yaml')] }, undefined, 'custom', []],
   [{ nodes: [flag('/etc/own.yaml')] }, false, 'custom', []],
   [{ nodes: ['joined'] }, true, 'off', [/^warning.*not in use/]],
   [{ nodes: [on, on], load: 'pending' }, true, 'on', []],
-  [{ nodes: [on] }, undefined, 'on', [/^warning.*is not set/]],
+  [{ nodes: [on] }, undefined, 'on', []],
   [{ nodes: [on] }, false, 'on', [/^warning.*still encrypted/]],
   [{ nodes: [on], load: '' }, true, 'on', [/^error mn01.*not loaded/]],
   [{ nodes: [node([key], 'a', '')] }, true, 'on', [/^warning mn01.*0600/]],

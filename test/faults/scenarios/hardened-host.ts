@@ -42,8 +42,8 @@ const describeTime = `date +%z; cat /etc/chrony/chrony.conf; chronyc waitsync 60
 /** Hardens a new host of the project, runs `install`, and expects that the host still has its time source and zone. */
 export async function withHardenedHost(project: string, host: ContainerName, install: () => unknown): Promise<void> {
   ssh(host, harden);
-  // The lab's overrides replace the vars that `init` has written for chrony and containerd.
-  const vars = { chrony: { keepSources: true, servers: [], pools: [] }, containerd: { startsBeforeKubelet: true } };
+  // Takes back the time source of the lab's overrides.
+  const vars = { chrony: { servers: [], pools: [] } };
   mkdirSync(join(project, 'host_vars'), { recursive: true });
   writeFileSync(join(project, 'host_vars', `${host}.yaml`), JSON.stringify(vars));
   const before = ssh(host, describeTime);

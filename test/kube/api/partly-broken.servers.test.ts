@@ -313,7 +313,12 @@ test('a drain says which emptyDir data it deletes', async () => {
     };
     await create('/api/v1/namespaces/default/pods', { metadata: { name, ownerReferences }, spec });
   }
-  const drain = drainedNode('node', addressOf(server), { why: 'test', seconds: 300, deleteUnmanagedPods: false });
+  const drain = drainedNode('node', addressOf(server), {
+    why: 'test',
+    seconds: 300,
+    workloadSeconds: 900,
+    deleteUnmanagedPods: false,
+  });
   expect(drain.diff(await read(drain.probe), noPriorChanges).slice(1)).toEqual([
     { path: 'pod', from: 'default/cache', to: 'evicted, which deletes its emptyDir data' },
     { path: 'pod', from: 'default/plain', to: 'evicted' },

@@ -136,7 +136,7 @@ async function checkDrain(node: string) {
 
 const problemsOf = (node: string) => async () => (await checkDrain(node)).problems;
 const drain = (node: string, seconds: number) =>
-  drainedNode(node, addressOf(server), { why: 'test', seconds, deleteUnmanagedPods: false });
+  drainedNode(node, addressOf(server), { why: 'test', seconds, workloadSeconds: 900, deleteUnmanagedPods: false });
 const run = async (resource: AnyResource, check = false) =>
   converge('dash', resource, { ...(await withKubectl(server)), check });
 

@@ -9,7 +9,7 @@ import { converge, noPriorChanges, probeOn, shells, tempDir } from '../../suppor
 import { stubCommands } from '../../support/stub-commands.ts';
 
 const via = { address: '10.0.0.11', port: 6443 };
-const options = { why: 'removal', seconds: 0.1, deleteUnmanagedPods: false };
+const options = { why: 'removal', seconds: 0.1, workloadSeconds: 900, deleteUnmanagedPods: false };
 
 interface FakeNode {
   /** The Node's unschedulable field and cordon annotation, as kubectl prints them. */

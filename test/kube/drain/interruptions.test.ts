@@ -28,7 +28,7 @@ test('--check names the workloads that its drains interrupt, in one line for eac
   });
   const step = tasks('drain', async (context) => {
     for (const batchNodes of [['a1', 'a2'], ['b1']]) {
-      const options = { why: 'test', seconds: 1, deleteUnmanagedPods: false, batchNodes };
+      const options = { why: 'test', seconds: 1, workloadSeconds: 900, deleteUnmanagedPods: false, batchNodes };
       for (const node of batchNodes)
         await drainNode(context, { node, via: context, api: apiServerOn('mn01') }, options);
     }

@@ -42,7 +42,7 @@ const short = has([one, away, starting]);
 const displaced = has([one, away, unschedulable]);
 const gathered = { ...has([one, two]), pods: [one, two] };
 const last = { ...has([one, starting]), pods: [one] };
-const unset = { workloadSeconds: undefined };
+const noWait = { workloadSeconds: 0 };
 
 /** One replica is missing, because Node a is being drained. Another is on this Node. */
 const beside = (desired: number, maxUnavailable?: number | string, fields: Partial<Replicas> = {}) => ({
@@ -76,9 +76,8 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['start', 'a recovered workload', [0, 'continue', has([one, two, away])]],
   ['start', 'no earlier drain', [0, 'continue', { ...short, ...after() }]],
   ['start', 'a missing replica', [0, 'wait: db', short], [899, 'wait: db'], [900, 'stop: db']],
-  ['start', 'workloadSeconds unset', [0, 'wait: db', { ...short, ...unset }], [300, 'continue; note db']],
   ['start', 'workloadSeconds 0', [0, 'continue', { ...short, workloadSeconds: 0 }]],
-  ['start', 'a failed host', [0, 'stop: db', { ...short, ...unset, failedHosts: new Set(['a']) }]],
+  ['start', 'a failed host', [0, 'stop: db', { ...short, failedHosts: new Set(['a']) }]],
   ['start', 'another Node goes first', [0, 'wait: db', short], [900, 'wait: db', after(drained('a'), drained('b'))], [1800, 'stop: db']],
   ['start', 'a replica on a draining Node', [0, 'wait: db', { ...has([one, two, away]), draining: new Set(['elsewhere']) }]],
   ['start', 'the batch of a label', [0, 'wait: db', { ...short, batchNodes: ['a'] }], [1, 'continue', { draining: new Set(['a']) }]],
@@ -124,7 +123,6 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['evict', 'Typha', [0, 'wait: typha; evict typha', { ...has([typha]), pods: [typha] }], [1, 'continue', { refused: new Set(['typha']) }]],
   ['evict', 'the last replica', [0, 'wait: two db; evict two', gathered], [50, 'wait: db', last], [949, 'wait: db'], [950, 'stop: db']],
   ['evict', 'a Ready replacement', [0, 'wait: db', last], [1, 'wait: one; evict one', has([one, away])]],
-  ['evict', 'the last replica, workloadSeconds unset', [0, 'wait: db', { ...last, ...unset }], [300, 'wait: one; evict one; note db']],
   ['evict', 'the last replica, workloadSeconds 0', [0, 'wait: one; evict one', { ...last, workloadSeconds: 0 }]],
   ['evict', 'the last replica and its storage', [0, 'wait: store db; evict store', { ...last, pods: [one, store] }], [700, 'wait: one store; evict one store', has([one, away])]],
   ['evict', 'a refused primary', [0, 'wait: one db; evict one', { ...gathered, refused: new Set(['two']) }]],
@@ -132,9 +130,9 @@ const table: readonly (readonly [Observation['stage'], string, ...Round[]])[] = 
   ['evict', 'a scale of one', [0, 'wait: one; evict one', { ...has([one], { desired: 1 }), pods: [one] }]],
 
   ['recover', 'a replica that returns', [0, 'wait: db', short], [899, 'continue', has([one, two, away])]],
-  ['recover', 'a built-in kind', [0, 'wait: db', { ...short, ...unset }], [600, 'stop: db']],
+  ['recover', 'a built-in kind', [0, 'wait: db', { ...short, ...noWait }], [600, 'stop: db']],
   ['recover', 'a custom kind', [0, 'wait: db', has([starting], unknown)], [899, 'wait: db'], [900, 'stop: db']],
-  ['recover', 'a custom kind, workloadSeconds unset', [0, 'wait: db', { ...has([starting], unknown), ...unset }], [600, 'continue; note db']],
+  ['recover', 'a custom kind, workloadSeconds 0', [0, 'wait: db', { ...has([starting], unknown), ...noWait }], [600, 'continue; note db']],
   ['recover', 'a pod that has ended', [0, 'wait: db', has([], unknown)], [120, 'continue; note db']],
 ];
 

@@ -13,7 +13,7 @@ import { findDrainObstacles } from '../../../kube/drain/obstacles.ts';
 import type { DrainOptions } from '../../../kube/drain/options.ts';
 import { verifyRecovery } from '../../../kube/drain/recovery.ts';
 import { readReplicas } from '../../../kube/drain/replicas.ts';
-import { currentRun, inNewRun } from '../../../lib/core/run.ts';
+import { inNewRun } from '../../../lib/core/run.ts';
 import { createEnsure } from '../../../lib/engine/context.ts';
 import type { AnyResource, Context, Probe } from '../../../lib/index.ts';
 import { host } from '../../../lib/testing/hosts.ts';
@@ -109,7 +109,7 @@ describe.concurrent('a drain', () => {
     );
     expect([await app.running(), await isCordoned(app.b)]).toEqual([[app.b], false]);
     app.resume();
-    await drain(app.b, { workloadSeconds: undefined });
+    await drain(app.b, { workloadSeconds: 900 });
     expect(await app.running()).toEqual([app.a]);
   });
 
@@ -181,21 +181,6 @@ describe.concurrent('a drain', () => {
     expect(await app.running()).toContain(app.a);
   });
 
-  test('continues with a note if workloadSeconds is unset', async () => {
-    const app = await setUp('unset');
-    await app.deployCustom();
-    await drain(app.a);
-    const note = vi.fn<Context['note']>();
-    await inNewRun(() => {
-      currentRun().hosts = [{ name: 'local', timeoutMultiplier: 0.001 }];
-      return drainInRun(app.b, { workloadSeconds: undefined, seconds: 60_000, note });
-    });
-    expect(note.mock.calls).toEqual([
-      [expect.stringContaining('although Proxy unset/app'), { id: 'workload-not-recovered' }],
-    ]);
-    expect(await app.running()).toEqual([]);
-  });
-
   test('takes turns with another of its batch that has the same workload', async () => {
     const app = await setUp('batch');
     await app.deploy('statefulsets');
@@ -228,9 +213,7 @@ describe.concurrent('a drain', () => {
     await app.deployCustom();
     await drain(app.a);
     await expect(drain(app.b)).rejects.toThrow('Proxy custom/app has 1 Ready pod');
-    await expect(drain(app.b, { workloadSeconds: undefined, failedHosts: new Set([app.a]) })).rejects.toThrow(
-      'not drained',
-    );
+    await expect(drain(app.b, { workloadSeconds: 900, failedHosts: new Set([app.a]) })).rejects.toThrow('not drained');
     expect(await app.running()).toEqual([app.b]);
     await drain(app.b, { workloadSeconds: 0 });
     expect(await app.running()).toEqual([]);

@@ -22,6 +22,11 @@ sysctl:
   vm.max_map_count: 262144
   fs.inotify.max_user_watches: 524288
 
+# The clusters of the quick start and of the shapes have the defaults, VXLAN without Typha.
+calico:
+  variant: typha
+  encapsulation: ipip
+
 nerdctl:
   enabled: true
 buildkit:

@@ -50,7 +50,7 @@ const down = { mn01: '', mn02: '', mn03: '' };
 const file = 'download /etc/kubernetes/konverge/calico-upstream.yaml';
 
 test('applies the CRDs before the other objects', async () => {
-  const result = await run('mn01', { hosts: up });
+  const result = await run('mn01', { hosts: up, vars: { variant: 'typha' } });
   expect(result.said()).toEqual([
     `mn01: ${file}`,
     'mn01: manifest calico-crds',

@@ -10,18 +10,18 @@ import { getAtPath } from '../../../lib/core/objects.ts';
 import { labManifest } from '../../support/calico-manifest.ts';
 import { describeUpstream, readUpstream } from '../../support/upstream.ts';
 
-const settings = calicoVars.parse({
+const given = calicoVars.parse({
   source: { urls: ['https://example.invalid/calico.yaml'], sha256: '0'.repeat(64) },
   version: labManifest.version,
   imageRegistry: 'registry.example:5000/calico',
   podSubnet: '10.244.0.0/16',
-  encapsulation: 'ipip',
   mode: 'CrossSubnet',
   typhaReplicas: 3,
   mtu: undefined,
   autodetection: 'kubernetes-internal-ip',
   hostPlugins: [],
 });
+const settings: CalicoVars = { ...given, variant: 'typha', encapsulation: 'ipip' };
 
 const objectName = (object: KubernetesObject) => `${object.kind} ${object.metadata.name}`;
 const toYaml = (objects: readonly KubernetesObject[], name: string): string =>
@@ -164,6 +164,17 @@ for (const [name, checksums] of [
     });
   }
 }
+
+describeUpstream('the variant plain', () => {
+  test.each(['3.28.0', '3.31.7', '3.32.1'])('makes the objects of calico.yaml %s from calico-typha.yaml', (version) => {
+    const [derived, plain] = ['calico-typha', 'calico'].map((name) =>
+      parseDocuments(readUpstream(`calico/${name}-${version}.yaml`)),
+    );
+    expect(calicoObjects(derived ?? [], { ...settings, version, variant: 'plain' })).toEqual(
+      calicoObjects(plain ?? [], { ...settings, version }),
+    );
+  });
+});
 
 test.each(['docker.io', 'quay.io'])('images from %s are taken from the configured registry', (registry) => {
   const manifest = labManifest.text.replaceAll(/\w+\.io\/calico\//g, `${registry}/calico/`);

@@ -27,6 +27,7 @@ interface Running {
   readonly image?: string;
   readonly ready?: number;
   readonly mtu?: string;
+  readonly typha?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly policies?: string;
   /** Replaces the output of the state probe. */
@@ -39,7 +40,10 @@ function stateOutput(running: Running): string {
   const { node = ipip, pools = [node], image = 'docker.io/calico/node:v3.31.7', ready = 4, mtu = '0' } = running;
   const env = ['IPIP', 'VXLAN'].map((name, i) => ({ name: `CALICO_IPV4POOL_${name}`, value: node[i] }));
   const daemonSet = { spec: { template: { spec: { containers: [{ image, env }] } } }, status: { numberReady: ready } };
-  const config = { metadata: { annotations: running.annotations }, data: { veth_mtu: mtu } };
+  const config = {
+    metadata: { annotations: running.annotations },
+    data: { veth_mtu: mtu, typha_service_name: running.typha ?? 'calico-typha' },
+  };
   const poolObjects = pools.map(([ipipMode, vxlanMode], i) => ({
     metadata: { name: `pool${i}` },
     spec: { cidr: i === 0 ? podSubnet : '10.9.0.0/16', ipipMode, vxlanMode },
@@ -79,13 +83,29 @@ async function install(running: Running, vars: Vars = {}) {
   return { ...result, applied: applied.map(({ stdin }) => stdin).join('') };
 }
 
+test.each<[string, Running, Vars, { readonly hasTypha: boolean; readonly hasBird: boolean }]>([
+  ['a new cluster has VXLAN without Typha', { output: '' }, {}, { hasTypha: false, hasBird: false }],
+  [
+    'a new cluster without encapsulation has BIRD',
+    { output: '' },
+    { mode: 'Never' },
+    { hasTypha: false, hasBird: true },
+  ],
+  ['typhaReplicas implies Typha', { output: '' }, { typhaReplicas: 2 }, { hasTypha: true, hasBird: false }],
+  ['a running Calico keeps IPIP and Typha', {}, {}, { hasTypha: true, hasBird: true }],
+  ['a running Calico stays without Typha', { node: vxlan, typha: 'none' }, {}, { hasTypha: false, hasBird: false }],
+])('%s', async (_, running, vars, expected) => {
+  const { applied } = await install(running, vars);
+  expect({ hasTypha: applied.includes('calico-typha'), hasBird: applied.includes('-bird-ready') }).toEqual(expected);
+});
+
 const policy = 'adminnetworkpolicy.policy.networking.k8s.io/deny';
 type Change = { readonly encapsulation?: 'ipip' | 'vxlan'; readonly mode?: 'Never'; readonly version?: string };
 
 test.each<[string, Running, Change, RegExp]>([
   ['ipip to vxlan', {}, { encapsulation: 'vxlan' }, /from ipip to vxlan/],
-  ['vxlan to ipip', { node: vxlan }, {}, /from vxlan to ipip/],
-  ['vxlan to plain routing', { node: vxlan }, { mode: 'Never' }, /from vxlan to ipip/],
+  ['vxlan to ipip', { node: vxlan }, { encapsulation: 'ipip' }, /from vxlan to ipip/],
+  ['vxlan to plain routing', { node: vxlan }, { encapsulation: 'ipip', mode: 'Never' }, /from vxlan to ipip/],
   ['plain routing to vxlan', { node: ['Never', 'Never'] }, { encapsulation: 'vxlan' }, /from ipip to vxlan/],
   ['vxlan while a second pool has ipip', { pools: [vxlan, ipip] }, { encapsulation: 'vxlan' }, /to vxlan/],
   ['vxlan while the pools are unknown', { pools: [] }, { encapsulation: 'vxlan' }, /to vxlan/],

@@ -35,6 +35,7 @@ describe('containerd', () => {
       'command devices cgroups',
       'service containerd.service',
       'gate containerd CRI plugin is ready',
+      'unit containerd.service.d/konverge-order.conf',
       'credentials no longer in the vars',
     ]);
   });

@@ -4,9 +4,11 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseEnvironment } from '../../../commands/adopt/read/runtime-unit.ts';
 import { parseUnit } from '../../../commands/adopt/read/unit-file.ts';
-import { plannedContent, planRole } from '../../../entries/testing.ts';
+import { findResource, plannedContent, planRole } from '../../../entries/testing.ts';
 import { sh } from '../../../lib/index.ts';
 import { containerd } from '../../../roles/containerd/index.ts';
+import { orderedUnitProbe } from '../../../roles/containerd/internal.ts';
+import { probeFileTree } from '../../support/probe-file-tree.ts';
 import { sources } from '../../support/release-archive.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';
 import { verifyUnits } from '../../support/systemd-analyze.ts';
@@ -35,6 +37,24 @@ test('systemd accepts the order, the limits, the slice and the environment', asy
   ]);
   const programs = ['/usr/local/bin/containerd', '/usr/sbin/modprobe', '/bin/sh'];
   expect(await verifyUnits({ 'containerd.service': unit }, programs)).toBe('');
+});
+
+const dropIn = '/etc/systemd/system/containerd.service.d/konverge-order.conf';
+
+test('by default, a drop-in has the order, and containerd does not restart for it', async () => {
+  const plan = await planRole(containerd(base));
+  expect(plannedContent(plan, dropIn)).toContain('After=dbus.service\nBefore=kubelet.service\n');
+  expect(await render({})).toBe(await render({ startsBeforeKubelet: false }));
+  const watched = findResource(plan, 'service containerd.service').probe.script.text;
+  expect([watched.includes('/etc/systemd/system/containerd.service'), watched.includes(dropIn)]).toEqual([true, false]);
+});
+
+test.each([
+  [{ startsBeforeKubelet: true }, true],
+  [{}, false],
+])('the unit of %j has the order itself: %s', async (vars, expected) => {
+  const content = await render(vars);
+  expect(await probeFileTree(orderedUnitProbe, { 'etc/systemd/system/containerd.service': content })).toBe(expected);
 });
 
 test('the unit creates the reserved cgroups only in the controllers of cgroup v1', async () => {

@@ -80,10 +80,11 @@ describe('the version', () => {
 
 test.each([
   ['kubernetes-cni\t1.2.0\tinstalled\tinstall\n', { changed: () => true }, ['hold kubernetes-cni']],
-  ['kubernetes-cni\t1.2.0\tinstalled\tinstall\n', noPriorChanges, []],
+  ['kubernetes-cni\t1.2.0\tinstalled\tinstall\n', noPriorChanges, ['hold kubernetes-cni']],
+  ['kubernetes-cni\t1.2.0\tinstalled\thold\n', noPriorChanges, []],
   ['', { changed: () => true }, []],
   ['', { changed: () => true, check: true }, ['hold kubernetes-cni']],
-])('kubernetes-cni is held only together with a change of the other packages (%#)', async (row, prior, changes) => {
+])('kubernetes-cni is held wherever it is installed (%#)', async (row, prior, changes) => {
   const cni = findResource(await planRole(kubePackages(vars)), 'pkg kubernetes-cni');
   expect(cni.diff(cni.probe.parse(Buffer.from(`apt\n${row}# dnf.conf\n`)), prior).map(({ path }) => path)).toEqual(
     changes,

@@ -46,7 +46,7 @@ const hostBatch: Section = {
     'packages.extra': kept(['ipvsadm'], 'was removed from packages.extra', {
       stays: /ipvsadm|libnl|^package libpopt/,
     }),
-    timezone: undone('Asia/Tokyo'),
+    timezone: undone('Asia/Tokyo', { given: { timezone: 'UTC' } }),
     ...all('chrony', undone, { pools: [network.mirror], allow: [network.subnet], extra: 'logchange 2' }),
     sysctl: undone(
       {
@@ -69,7 +69,7 @@ const hostBatch: Section = {
       openFiles: 19_000,
       limits: { CORE: 0 },
       slice: 'runtime.slice',
-      startsBeforeKubelet: true,
+      startsBeforeKubelet: false,
       extra: '[metrics]\naddress = "127.0.0.1:1338"',
     }),
     'crictl.timeout': undone(20),
@@ -216,7 +216,9 @@ const otherSections: readonly Section[] = [
       'calico.variant': kept('plain', 'Typha'),
       ...all('calico', undone, { typhaReplicas: 1, nftables: true }),
       nonClusterHosts: stateless('ignore'),
-      ...all('chrony', undone, { nts: true, keepSources: true, servers: ['time.test'] }),
+      'chrony.keepSources': undone(false, { given: { 'chrony.pools': ['time.test'] } }),
+      'chrony.nts': undone(true, { given: { 'chrony.pools': ['time.test'] } }),
+      'chrony.servers': undone(['time.test'], { given: { 'chrony.pools': ['time.test'] } }),
       kernelModules: undone(['dummy']),
       networkManager: undone('leave'),
       selinux: undone('enforcing'),
@@ -229,7 +231,7 @@ const otherSections: readonly Section[] = [
         'etcdImage.imageRepository': 'mirror.test',
         'etcdImage.imageTag': '3.6.5-0',
       }),
-      'security.encryption': kept(true, 'security.encryption'),
+      'security.encryption': kept(true, 'the Secrets stay encrypted'),
       'coredns.forward.tlsServername': undone('dns.test', { with: { 'coredns.upstreams': [network.mirror] } }),
       'coredns.onePerNode': undone(true),
       'certificates.caValidityDays': fixed(4000),

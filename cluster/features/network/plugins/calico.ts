@@ -32,7 +32,14 @@ export const calicoVar = calicoSettings
     timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
   })
   .transform((input) =>
-    withWrittenKeys({ ...input, typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas }, input),
+    withWrittenKeys(
+      {
+        ...input,
+        ...(input.typhaReplicas !== undefined && { variant: input.variant ?? ('typha' as const) }),
+        typhaReplicas: input.typhaReplicas ?? defaultTyphaReplicas,
+      },
+      input,
+    ),
   )
   .prefault({});
 
@@ -45,6 +52,7 @@ const imagesStep = (step: 'download' | 'pull') =>
     .for(({ vars }: HostView<CalicoVars>) => ({
       ...buildReleaseVars(vars),
       step,
+      variant: vars.calico.variant,
       kubernetes: vars.versions.kubernetes,
     }))
     .tagged('calico');
@@ -94,7 +102,9 @@ function buildPreflightVars({ vars }: HostView<CalicoVars>) {
 
 function buildReleaseVars(vars: CalicoVars) {
   const version = vars.versions.calico;
-  return { version, source: calicoManifest(vars), ...calicoRegistries(vars), apiPort: vars.cluster.apiPort };
+  // A variant that was decided from the running cluster does not change the download.
+  const given = isWritten(vars.calico, 'variant') === false ? { ...vars, calico: {} } : vars;
+  return { version, source: calicoManifest(given), ...calicoRegistries(vars), apiPort: vars.cluster.apiPort };
 }
 
 function checkCalicoMtu(vars: CalicoVars): readonly Problem[] {

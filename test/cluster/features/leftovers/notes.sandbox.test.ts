@@ -44,10 +44,9 @@ const cases: Record<string, Case> = {
     note: 'vlan was removed from',
   },
   'time-sources': {
-    set: {},
-    reverted: { chrony: { keepSources: true } },
-    file: ['/etc/chrony.conf', header],
-    note: 'keepSources',
+    set: { chrony: { servers: ['time.test'] } },
+    file: ['/etc/chrony.conf', `${header}server time.test iburst\n`],
+    note: 'no time source',
   },
   'package-mirror': {
     set: { mirror: { ...mirror, packageMirror: { debian: url } } },
@@ -94,4 +93,11 @@ test.each(Object.keys(leftoverKinds))('%s: each run after the revert has a note,
   for (const _ of [1, 2]) expect(await run(reverted)).toEqual({ changed: [], notes: [expect.stringContaining(note)] });
   await runOn('dash', sh`rm ${file[0]}`, box.environment);
   expect((await run(reverted)).notes).toEqual([]);
+});
+
+test('a chrony.conf with only the public pool gets no note', async () => {
+  const box = await sandbox({ layers: ['/usr/local', '/opt'], folders: ['/sys/module'] });
+  await box.put('/etc/chrony.conf', `${header}pool pool.ntp.org iburst maxsources 4\nmakestep 1.0 3\n`);
+  const { hosts } = await loadFixture({ files: { 'all.yaml': "versions: { kubernetes: '1.34.3' }" } });
+  expect(await runRole(box, leftoversStep(hostSet(hosts)), false, hosts[0])).toEqual({ changed: [], notes: [] });
 });

@@ -39,7 +39,7 @@ test.each([
 });
 
 test.each([
-  ['{}', undefined],
+  ['{}', true],
   ['{ workloadSeconds: 0 }', undefined],
   ['{ workloadSeconds: 8 }', true],
   ['{ workloadSeconds: 8, pauseSeconds: 0 }', true],

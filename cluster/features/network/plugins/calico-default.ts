@@ -1,0 +1,35 @@
+import { selectSettings } from '../../../../kube/calico/settings.ts';
+import { type CalicoState, calicoStateProbe, type FailedRead } from '../../../../kube/calico/state.ts';
+import { isWritten } from '../../../core/fields.ts';
+import type { RunningDefault } from '../../../core/running-defaults.ts';
+import { createFinding, type Finding } from '../../../core/status.ts';
+import { type ClusterHost, getApiServer, isControlPlane } from '../../../core/topology.ts';
+
+const hasUnsetVars = ({ vars: { network, calico } }: ClusterHost): boolean =>
+  network.plugin === 'calico' && (calico.variant === undefined || calico.encapsulation === undefined);
+
+/**
+ * Decides `calico.variant` and `calico.encapsulation`. They stay unset while no API server of a running cluster answers:
+ * the firewall then admits every choice, and the role calico reads the cluster once it is repaired.
+ */
+export const calicoDefault: RunningDefault<CalicoState | FailedRead> = {
+  probe: (host) => (isControlPlane(host) && hasUnsetVars(host) ? calicoStateProbe(getApiServer(host)) : undefined),
+  decide({ hosts }) {
+    const controlPlanes = hosts.filter(({ host }) => isControlPlane(host));
+    const [running] = controlPlanes.flatMap(({ fact }) => (fact === undefined || 'problem' in fact ? [] : fact));
+    const isKnown = running !== undefined || controlPlanes.every(({ state }) => state === 'new');
+    return ({ host }) =>
+      isKnown && hasUnsetVars(host) ? { calico: selectSettings(host.vars.calico, running) } : undefined;
+  },
+};
+
+/** Warns about a Typha that the cluster has only because it was built with one. `hosts` have the decided vars. */
+export function typhaFindings(hosts: readonly ClusterHost[]): readonly Finding[] {
+  const calico = hosts.find(isControlPlane)?.vars.calico;
+  if (calico?.variant !== 'typha' || isWritten(calico, 'variant') || isWritten(calico, 'typhaReplicas')) return [];
+  const message =
+    "Calico's Typha has no TLS, so any client of port 5473 can read the policies, Services and pod labels";
+  const fix =
+    'set calico.variant: plain and run npx konverge site; to keep Typha, set it to typha and filter that port';
+  return [createFinding('warning', 'pod', message, { fix })];
+}

@@ -36,5 +36,11 @@ export const bundle = z
       .describe(
         'images to leave out of the offline bundle: full names with registry and tag, in which * matches any text',
       ),
+    clients: z
+      .array(fields.network)
+      .optional()
+      .describe(
+        "networks that may download from the bundle's mirror, beside those of the hosts, such as that of a NAT gateway",
+      ),
   })
   .optional();

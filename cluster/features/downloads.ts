@@ -12,6 +12,7 @@ import {
   findBackupDefects,
 } from '../../kube/releases/index.ts';
 import type { Problem } from '../../lib/index.ts';
+import { familyOf, splitNetworks } from '../../lib/internal.ts';
 import { allHosts, anywhere, type Feature, nodes, onEachHost } from '../core/feature.ts';
 import { missingSourceFix, resolveMirror } from '../core/mirrors.ts';
 import { lockFix } from '../core/pins.ts';
@@ -128,9 +129,18 @@ function describeImageSources(vars: ClusterVars): string {
   return `${imageRepository} ${calicoImages} ${imageLayout}`.trim();
 }
 
+const listMirrorNetworks = ({ cluster, bundle }: ClusterVars): string[] => [
+  ...splitNetworks(cluster.nodeNetwork).filter((network) => familyOf(network) === 'IPv4'),
+  ...(bundle?.clients ?? []),
+];
+
 export const bundleRoleVars = {
   bundleVerify: () => ({ folder: bundleFolder }),
-  mirror: (host: ClusterHost) => ({ folder: bundleFolder, port: bundlePort(host) }),
+  mirror: (host: ClusterHost) => ({
+    folder: bundleFolder,
+    port: bundlePort(host),
+    networks: listMirrorNetworks(host.vars),
+  }),
 };
 
 export const downloadsFeature: Feature = {

@@ -1,12 +1,17 @@
 import { z } from 'zod';
 import { command, defineRole, fields, file, pkg, refused, service, sh, unit, waitFor } from '../../lib/index.ts';
 import { manifestKinds, rootFile } from '../../lib/internal.ts';
+import { listClientNetworks } from './clients.ts';
 
 const mirrorVars = z.strictObject({
   folder: fields.absolutePath.describe('directory of the bundle on this host'),
   port: fields.port.describe(
     'HTTP port; files are verified by signature or sha256, but images that are pulled by tag are not',
   ),
+  networks: z
+    .array(fields.network)
+    .default([])
+    .describe("networks that may download, beside the subnets of the inventory's hosts"),
 });
 
 const config = '/etc/nginx/konverge-mirror.conf';
@@ -20,13 +25,18 @@ export const mirror = defineRole({
   name: 'mirror',
   dir: import.meta.dirname,
   vars: mirrorVars,
-  async run({ ensure, facts, template }, { folder, port }) {
+  async run({ ensure, facts, inventory, template }, { folder, port, networks }) {
     if (facts.os.family !== 'debian') {
       throw refused('bundles include a web server only for Debian', { fix: 'serve the bundle from a Debian host' });
     }
     const configFile = file(config, {
       ...rootFile,
-      content: template('nginx.conf.ejs', { folder, port, manifests }),
+      content: template('nginx.conf.ejs', {
+        folder,
+        port,
+        manifests,
+        clients: listClientNetworks(networks, inventory, facts),
+      }),
       validate: (candidate) => sh`nginx -q -t -c ${candidate}`,
     });
     const unitFile = unit('konverge-mirror.service', { content: template('konverge-mirror.service.ejs', { config }) });

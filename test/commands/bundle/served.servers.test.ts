@@ -21,11 +21,11 @@ const run = promisify(execFile);
 beforeAll(() => void containerdBinDir(), 120_000);
 
 /** Serves the folder with the mirror role's nginx configuration, and returns the address. */
-async function startMirror(folder: string): Promise<string> {
+async function startMirror(folder: string, edit = (config: string): string => config): Promise<string> {
   const port = await freePort();
   const text = plannedContent(await planRole(mirror({ folder, port })), '/etc/nginx/konverge-mirror.conf');
   const home = await tempDir();
-  writeFileSync(join(home, 'nginx.conf'), text.replace('/run/konverge-mirror.pid', join(home, 'pid')));
+  writeFileSync(join(home, 'nginx.conf'), edit(text).replace('/run/konverge-mirror.pid', join(home, 'pid')));
   // nginx reads the files as www-data.
   chmodSync(folder, 0o755);
   const child = spawn('nginx', ['-c', join(home, 'nginx.conf')], { stdio: 'ignore' });
@@ -75,6 +75,26 @@ it('a bundled image can be pulled from nginx under its upstream name and digest'
   );
   expect(digests).toHaveLength(6);
   expect(content.trim().split('\n').toSorted()).toEqual(digests.map((hex) => `sha256:${hex}`).toSorted());
+});
+
+it('a client outside the admitted networks gets no file, manifest or blob', async () => {
+  const folder = await tempDir();
+  const hex = '0'.repeat(64);
+  mkdirSync(join(folder, 'images/blobs'), { recursive: true });
+  for (const path of ['SHA256SUMS', `images/blobs/${hex}`]) writeFileSync(join(folder, path), '');
+  // The test's clients all have loopback addresses.
+  const address = await startMirror(folder, (config) => config.replace('allow 127.0.0.0/8;', 'allow 127.0.0.1;'));
+  const paths = ['SHA256SUMS', `v2/tool/blobs/sha256:${hex}`, 'v2/tool/manifests/missing'];
+  const request = [
+    '-s',
+    '--noproxy',
+    '*',
+    '-w',
+    '%{stderr}%{http_code} ',
+    ...paths.map((path) => `http://${address}/${path}`),
+  ];
+  const codesFor = async (client: string) => (await run('curl', ['--interface', client, ...request])).stderr;
+  expect([await codesFor('127.0.0.1'), await codesFor('127.0.0.2')]).toEqual(['200 200 404 ', '403 403 403 ']);
 });
 
 it('bundle-verify refuses an incomplete or corrupt bundle and lists the affected files', async () => {

@@ -9,7 +9,11 @@ export const statelessVars: Section['vars'] = {
   'chrony.waitForSync': stateless(30),
   'calico.timeout': stateless(60),
   'security.cisExceptions': stateless({ '1.1.12': 'accepted' }),
-  ...all('bundle', stateless, { images: ['mirror.test/a:1'], skipImages: ['mirror.test/b:*'] }),
+  ...all('bundle', stateless, {
+    images: ['mirror.test/a:1'],
+    skipImages: ['mirror.test/b:*'],
+    clients: ['192.0.2.0/24'],
+  }),
   ...all('preflight', stateless, { clockSkew: 9, ignore: ['dns'] }),
   ...all('preflight.minimum', stateless, { cpus: 3, memory: 2000, disk: 100 }),
   ...all('preflight.workerMinimum', stateless, { cpus: 3, memory: 2000, disk: 100 }),

@@ -1,4 +1,4 @@
-import { type Context, type Resource, sh } from '../../lib/index.ts';
+import { type Context, type HostHandle, type Resource, sh } from '../../lib/index.ts';
 import { fileExistsProbe } from '../api/record.ts';
 import { adminPaths, backendDrained, backendRestored } from '../endpoint/backend-state.ts';
 import { localAdminPaths } from '../endpoint/local-haproxy.ts';
@@ -11,7 +11,7 @@ import { type ControlPlaneAccess, controlPlaneTarget, listClusterNodes, listCont
 type Balancers = Pick<ControlPlaneAccess, 'controlPlaneGroup' | 'endpointMode'>;
 
 /**
- * Ensures a state of this node's backend in every reachable haproxy, all at once: on every node in node-local mode, and
+ * Ensures a state of the node's backend in every reachable haproxy, all at once: on every node in node-local mode, and
  * otherwise on the control-plane nodes, because any of them can hold the VIP. A temporary drain is not reported as a
  * change, not even in a dry run. Restoring a backend after an interrupted run is reported, by the haproxy role.
  */
@@ -19,13 +19,14 @@ async function ensureOnBalancers(
   context: Context,
   { controlPlaneGroup, endpointMode }: Balancers,
   state: (server: string, paths: typeof adminPaths) => Resource<unknown>,
+  node: HostHandle,
 ): Promise<void> {
   // An external load balancer notices the restart by itself, because the API server delays its shutdown.
   if (endpointMode === 'external') return;
   const isLocal = endpointMode === 'node-local';
   const hosts = (isLocal ? listClusterNodes : listControlPlanes)(context.inventory, controlPlaneGroup);
   const resource = {
-    ...state(context.host.name, isLocal ? localAdminPaths : adminPaths),
+    ...state(node.host.name, isLocal ? localAdminPaths : adminPaths),
     effect: 'temporary' as const,
   };
   const results = await Promise.allSettled(
@@ -37,18 +38,26 @@ async function ensureOnBalancers(
   for (const result of results) if (result.status === 'rejected') throw result.reason;
 }
 
-/** Prepares this node's API server for a restart: drains it in every haproxy and moves etcd leadership away. */
-export async function takeOutOfService(context: Context, vars: ControlPlaneAccess): Promise<void> {
-  const { host, ensure } = context;
-  await ensureOnBalancers(context, vars, backendDrained);
+/** Prepares a node's API server for a restart: drains it in every haproxy and moves etcd leadership away. */
+export async function takeOutOfService(
+  context: Context,
+  vars: ControlPlaneAccess,
+  node: HostHandle = context,
+): Promise<void> {
+  const { host, ensure } = node;
+  await ensureOnBalancers(context, vars, backendDrained, node);
   const etcdctl = sh`[ -e ${etcdManifest} ] || exit 0
-${defineStackedEtcdctl(controlPlaneTarget(context, vars))}`;
+${defineStackedEtcdctl(controlPlaneTarget(node, vars))}`;
   await ensure(transferLeadership(host.name, etcdctl));
 }
 
-/** Re-enables this node's API server in every haproxy, unless an operator disabled it. A string names the control-plane group. */
-export const returnToService = (context: Context, vars: Balancers | string): Promise<void> =>
-  ensureOnBalancers(context, typeof vars === 'string' ? { controlPlaneGroup: vars } : vars, backendRestored);
+/** Re-enables a node's API server in every haproxy, unless an operator disabled it. A string names the control-plane group. */
+export const returnToService = (
+  context: Context,
+  vars: Balancers | string,
+  node: HostHandle = context,
+): Promise<void> =>
+  ensureOnBalancers(context, typeof vars === 'string' ? { controlPlaneGroup: vars } : vars, backendRestored, node);
 
 /** Whether this control-plane node is still drained in its own haproxy, as after an interrupted restart. */
 export function isOutOfService({ host, read }: Context, { endpointMode }: Balancers): Promise<boolean> {

@@ -1,14 +1,11 @@
 import { z } from 'zod';
 import { type ApiServer, defineProbeKubectl, lessGarbageCollection } from '../../kube/api/kubectl.ts';
-import { withAnnotation } from '../../kube/certificates/restart.ts';
-import { runRestart } from '../../kube/control-plane/restart-outcome.ts';
-import { manifestProbe, type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { restartedPod } from '../../kube/control-plane/restarted-pod.ts';
+import { type StaticPod, staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
 import {
   parseInterruptedPods,
   previousManifestPath,
   printInterruptedPods,
-  restartStaticPod,
-  restartTimeout,
 } from '../../kube/control-plane/static-pod-lifecycle.ts';
 import {
   componentFilesRoot,
@@ -67,24 +64,8 @@ export async function restoreFilesInUse(
 
 /** Restarts a pod whose manifest is up to date, so that it reads its restored files. */
 export function reloadedPod(pod: StaticPod, { directory }: FileSet, api: ApiServer): Resource<string> {
-  const stamp = new Date().toISOString();
-  return {
-    kind: 'static-pod',
-    id: pod,
-    probe: manifestProbe(pod),
-    diff: (manifest) => (manifest.includes(stamp) ? [] : [{ path: 'restart (its files were changed on the host)' }]),
-    async apply(host, manifest) {
-      // A modification time in the future would cause a restart in every run.
-      const script = sh`touch ${directory}/* || exit 1
-${restartStaticPod(pod, api)}`;
-      await runRestart(host, script, {
-        pods: [pod],
-        stdin: withAnnotation(manifest, stamp),
-        what: `restart ${pod}`,
-        timeout: restartTimeout,
-      });
-    },
-  };
+  // A modification time in the future would cause a restart in every run.
+  return restartedPod(pod, api, 'its files were changed on the host', sh`touch ${directory}/* || exit 1`);
 }
 
 /** Removes the files of a failed restart, unless the pod's manifest or its saved predecessor still names them. */

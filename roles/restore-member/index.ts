@@ -48,6 +48,7 @@ import {
   withinSummary,
 } from '../../lib/internal.ts';
 import { restore } from '../restore/index.ts';
+import { restartApiServers } from './api-servers.ts';
 
 const restoreMemberVars = z.strictObject({
   id: restore.schema.shape.id.describe('a new ID for each run, which names the directory of the previous data'),
@@ -67,7 +68,7 @@ export const restoreMember = defineRole({ name: 'restore-member', vars: restoreM
 
 async function run(context: Context, vars: Vars): Promise<void> {
   const { name, groups } = context.host;
-  const unfinished = await checkHost(context, vars);
+  const { unfinished, wasDiverged } = await checkHost(context, vars);
   const comparison = await compareMembers(vars.members, vars.external, readIfReachable(context));
   if (comparison.verdict === 'split') assertNoProblems(listDivergence(comparison));
   const working = comparison.members
@@ -80,15 +81,15 @@ async function run(context: Context, vars: Vars): Promise<void> {
   if (isRestoring && (isWorking ? !isUnfinished : working.length === 0))
     throw refused('the restore of a backup has not finished', { fix: resumeRestoreFix });
   if (isWorking && !isUnfinished) return context.note(`the etcd member on ${name} works, and is not replaced`);
-  if (!isWorking) await replaceMember(context, vars, await connectToPeer(context, vars, working));
+  const hasDiverged = wasDiverged || comparison.verdict === 'diverged';
+  if (!isWorking) await replaceMember(context, vars, await connectToPeer(context, vars, working), hasDiverged);
   const willResume = isRestoring && (await isRestoringElsewhere(context, vars));
   if (willResume) context.note(`the restore of a backup has not finished: ${resumeRestoreFix}`);
   else if (!vars.external || (isRestoring && groups.includes(vars.controlPlaneGroup)))
     await withinSummary(joinSummary(context), () => resumeControlPlane(context, vars));
   await withinSummary(joinSummary(context), () => context.ensure(vars.external && absent(initialEnv)));
+  if (vars.external && hasDiverged && !isRestoring) await restartApiServers(context, vars);
   await context.ensure(isRestoring && !willResume && absent(restoreMarker), absent(replaceMemberMarker));
-  if (vars.external && comparison.verdict === 'diverged')
-    context.note('the API servers may have cached the diverged data: restart them with npx konverge renew --force');
 }
 
 /** If it is not, the restore has finished without this host. */
@@ -98,18 +99,26 @@ async function isRestoringElsewhere(context: Context, { members }: Vars): Promis
   return results.some(({ answer }) => answer !== undefined);
 }
 
+/** The content of the marker after a divergence, which a resumed run can no longer observe. */
+const divergedRecord = 'cause diverged\n';
+
+interface HostState {
+  readonly unfinished: readonly string[];
+  readonly wasDiverged: boolean;
+}
+
 const hostProbe = (isExternal: boolean): Probe<{ readonly settings: string; readonly markers: string }> =>
   sections(
     'member-host',
     {
       settings: sh`grep -hs -e -dir= ${isExternal ? [etcdUnit] : [etcdManifest, parkedEtcdManifest]}`,
-      markers: printUnfinished,
+      markers: lines(printUnfinished, sh`cat ${replaceMemberMarker} 2>/dev/null || :`),
     },
     (section) => ({ settings: section('settings'), markers: section('markers') }),
   );
 
-/** Returns the unfinished operations. @throws Refused if the host needs another repair */
-async function checkHost({ host, read }: Context, vars: Vars): Promise<readonly string[]> {
+/** @throws Refused if the host needs another repair */
+async function checkHost({ host, read }: Context, vars: Vars): Promise<HostState> {
   const { settings, markers } = await read(hostProbe(vars.external));
   if (settings === '') throw refused(`etcd is not set up on ${host.name}`, { fix: 'run npx konverge site' });
   if (settings.includes('--wal-dir=')) {
@@ -117,7 +126,8 @@ async function checkHost({ host, read }: Context, vars: Vars): Promise<readonly 
       fix: 'replace the host: see node_modules/konverge/docs/operations/add-remove-nodes.md',
     });
   }
-  return parseUnfinished(parseReport(markers));
+  const report = parseReport(markers);
+  return { unfinished: parseUnfinished(report), wasDiverged: report('cause').includes('diverged') };
 }
 
 /** A working member, through which the cluster is changed. */
@@ -148,12 +158,12 @@ async function connectToPeer(context: Context, vars: Vars, working: readonly str
 }
 
 /** After an interruption, it starts again with the member that the interrupted run has added. */
-async function replaceMember(context: Context, vars: Vars, peer: Peer): Promise<void> {
+async function replaceMember(context: Context, vars: Vars, peer: Peer, hasDiverged: boolean): Promise<void> {
   const { handle, etcdctl, members } = peer;
   const member = findEtcdMember({ ...context.host, members });
   const removal = member && checkMemberRemoval(members, member);
   if (removal?.allowed === false) throw refused(`etcd would lose its quorum: ${removal.sum}`, { fix: diagnoseFix });
-  await context.ensure(file(replaceMemberMarker, { ...rootFile, content: '' }));
+  await context.ensure(file(replaceMemberMarker, { ...rootFile, content: hasDiverged ? divergedRecord : '' }));
   await stopMember(context, vars);
   await handle.ensure(
     waitForQuorum(etcdctl),

@@ -15,7 +15,7 @@ import {
   networkSteps,
   roleVars,
 } from 'konverge/cluster';
-import { kubeadmLeave } from 'konverge/roles';
+import { backupSchedule, kubeadmLeave } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
 const flags = z.strictObject({
@@ -64,6 +64,7 @@ export const remove = (options: z.output<typeof flags>) =>
           { anyErrorsFatal: true },
         ),
         play('Remove leaving nodes from keepalived', group('controlPlane'), [keepalivedStep(group)]),
+        play('Update the backup timer', group('controlPlane'), [backupSchedule.for(vars.backupSchedule)]),
         play('Delete removed nodes from /etc/hosts', all, [hostnameStep(vars)]),
         play(
           'Close the firewall to removed nodes',

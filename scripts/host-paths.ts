@@ -54,7 +54,7 @@ export const hostPaths: readonly HostPaths[] = [
   },
   {
     paths: inStateDir('backups'),
-    hosts: `${controlPlane}, with \`backup.schedule\``,
+    hosts: `${controlPlane}, unless \`backup.schedule\` is \`never\``,
     content: '**Unencrypted backups**',
   },
   {
@@ -96,7 +96,7 @@ export const hostPaths: readonly HostPaths[] = [
     paths: [
       '/etc/kubernetes/konverge',
       ...inStateDir(
-        '*.unfinished apt-preferences archives changes commands compose etcd-member firewall handlers held-packages',
+        '*.unfinished apt-preferences archives changes cluster-id commands compose etcd-member firewall handlers held-packages',
       ),
       ...inStateDir('no-start patch.virtual-ip reboots records sources sysctl-unsettable transaction unarchive units'),
       '/run/konverge',

@@ -184,7 +184,7 @@ export function isCalendarEvent(text: string): boolean {
 }
 
 export const calendarEvent = satisfying(
-  isCalendarEvent,
+  (text) => text === 'never' || isCalendarEvent(text),
   'a systemd calendar event',
   "write '01:30', 'Mon..Fri 04:00' or daily, not a crontab line; `systemd-analyze calendar` tests it",
 );

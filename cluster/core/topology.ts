@@ -54,8 +54,16 @@ export const isControlPlane = ({ groups }: Grouped): boolean => groups.includes(
 export const isWorker = (host: Grouped): boolean => host.groups.includes('workers') && !isControlPlane(host);
 
 /** Returns the hosts for kubeadm-leave to remove. @throws BadInput if no host is marked as leaving */
-export function leavingHosts({ hosts }: HostSet<ClusterVars>): { name: string; address: string; groups: string[] }[] {
-  if (hosts.length > 0) return hosts.map(({ name, address, groups }) => ({ name, address, groups: [...groups] }));
+export function leavingHosts({
+  hosts,
+}: HostSet<ClusterVars>): { name: string; address: string; groups: string[]; kubeconfigUsers: string[] }[] {
+  if (hosts.length > 0)
+    return hosts.map(({ name, address, groups, vars }) => ({
+      name,
+      address,
+      groups: [...groups],
+      kubeconfigUsers: [...vars.kubeconfig.users],
+    }));
   throw badInput('no host is marked as leaving', {
     fix: "mark the host in hosts.ts, as in `wn02: { address: …, state: 'leaving' }`, and run again",
   });

@@ -2,10 +2,19 @@ import { resolve } from 'node:path';
 import type { HostSet } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
 import { clusterWide, type Feature, perControlPlane } from '../core/feature.ts';
+import { getKubeletSettings } from '../core/kubelet-settings.ts';
 import { calendarEvent, each, satisfying } from '../core/rules.ts';
-import { type ClusterHost, type ClusterMembers, externalEtcd, usesExternalEtcd } from '../core/topology.ts';
+import {
+  type ClusterHost,
+  type ClusterMembers,
+  externalEtcd,
+  isEtcdMember,
+  usesExternalEtcd,
+} from '../core/topology.ts';
 import type { ClusterVars } from '../vars.ts';
 import { buildModeVars } from './endpoint/modes.ts';
+import { listEvictionThresholds } from './preflight.ts';
+import { effectiveKubeadm } from './security/components.ts';
 
 /** Builds the vars of role backup. A relative `backup.directory` is resolved against `folder`, the inventory directory. */
 function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, folder: string) {
@@ -13,10 +22,23 @@ function buildBackupVars({ vars }: ClusterHost, etcd: HostSet<ClusterVars>, fold
   return { ...settings, ...buildContentVars(vars, etcd), directory: resolve(folder, directory) };
 }
 
-const buildBackupScheduleVars = ({ vars }: ClusterHost, etcd: HostSet<ClusterVars>) => ({
-  ...buildContentVars(vars, etcd),
-  keep: vars.backup.keep,
-  schedule: vars.backup.schedule,
+/** Enough for etcd's next two log files and a compaction, if the kubelet's thresholds do not cover its disk. */
+const etcdReserve = '256Mi';
+
+/** Lists the disk space that a scheduled backup must leave to the kubelet and to etcd. */
+function listReserves(host: ClusterHost, first: ClusterHost = host): { path: string; free: string }[] {
+  const thresholds = listEvictionThresholds(host, first, getKubeletSettings(effectiveKubeadm(host.vars)));
+  return [
+    ...thresholds.map(({ path, value }) => ({ path, free: value })),
+    ...(isEtcdMember(host) ? [{ path: host.vars.etcd.dataDir, free: etcdReserve }] : []),
+  ];
+}
+
+const buildBackupScheduleVars = (host: ClusterHost, etcd: HostSet<ClusterVars>, first: ClusterHost | undefined) => ({
+  ...buildContentVars(host.vars, etcd),
+  keep: host.vars.backup.keep,
+  schedule: host.vars.backup.schedule,
+  reserves: listReserves(host, first),
 });
 
 /** Builds the vars that manual and scheduled backups share. */
@@ -38,9 +60,9 @@ const buildRestoreVars = ({ vars }: ClusterHost, members: HostSet<ClusterVars>) 
   dataDir: vars.etcd.dataDir,
 });
 
-export const backupRoleVars = ({ controlPlanes, etcd }: ClusterMembers, folder: string) => ({
+export const backupRoleVars = ({ controlPlanes, etcd, first }: ClusterMembers, folder: string) => ({
   backup: (host: ClusterHost) => buildBackupVars(host, etcd, folder),
-  backupSchedule: (host: ClusterHost) => buildBackupScheduleVars(host, etcd),
+  backupSchedule: (host: ClusterHost) => buildBackupScheduleVars(host, etcd, first),
   restore: (host: ClusterHost) => buildRestoreVars(host, usesExternalEtcd(host) ? etcd : controlPlanes),
   restoreMember(host: ClusterHost) {
     const { externalEtcd: _, ...vars } = buildRestoreVars(host, usesExternalEtcd(host) ? etcd : controlPlanes);

@@ -63,7 +63,7 @@ function getReservations({ get }: KubeletSettings): { cpuList: string; cpus: num
 const defaultEvictionHard = { 'nodefs.available': '10%', 'imagefs.available': '15%' };
 
 /** A node has the cluster's kubelet configuration, patched with its own fields. A flag replaces the whole field. */
-function listEvictionThresholds({ vars }: ClusterHost, controlPlane: ClusterHost, kubelet: KubeletSettings) {
+export function listEvictionThresholds({ vars }: ClusterHost, controlPlane: ClusterHost, kubelet: KubeletSettings) {
   const get = (field: string): unknown => {
     const [shared, own] = [controlPlane.vars.kubeadm.kubelet[field], kubelet.get(field)];
     const isFlag = kubelet.pathOf(field).includes('kubeletExtraArgs');

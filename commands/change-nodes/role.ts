@@ -4,7 +4,6 @@ import { isControlPlane, usesExternalEtcd } from '../../cluster/core/topology.ts
 import { getBalancer } from '../../cluster/features/endpoint/modes.ts';
 import { describeNode } from '../../cluster/features/nodes/index.ts';
 import { waitForNodesReady } from '../../kube/api/waits.ts';
-import { scheduledBackupDir } from '../../kube/backup/timer.ts';
 import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import { getHostRole, hostApiServer, requireControlPlane } from '../../kube/control-plane/nodes.ts';
 import type { HostRole } from '../../kube/kubeadm/state.ts';
@@ -24,7 +23,7 @@ import { recordedChange } from './plan.ts';
 /** A reset leaves these, but a worker must not keep them. */
 async function removeAdminAccess({ context, host }: NodeTask): Promise<void> {
   for (const user of host.vars.kubeconfig.users) await context.ensure(userKubeconfigAbsent(user));
-  context.note(`delete ${scheduledBackupDir} and other copies of admin.conf from this host, if it has any`);
+  context.note('delete other copies of admin.conf from this host, if it has any');
 }
 
 async function rejoin({ context, host, vars, settings }: NodeTask): Promise<void> {

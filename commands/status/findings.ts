@@ -7,6 +7,7 @@ import { typhaFindings } from '../../cluster/features/network/plugins/calico-def
 import { releaseFindings } from '../../cluster/features/release-notes.ts';
 import { encryptionFindings } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
+import { encryptBackupsFix } from '../../kube/backup/recipients.ts';
 import { describeMember } from '../../kube/etcd/members.ts';
 import { protectCommand } from '../../kube/etcd/repairs.ts';
 import { listEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
@@ -41,6 +42,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...availabilityFindings(snapshot),
     ...protectionFindings(snapshot),
     ...backupFindings(snapshot, first.vars.status.backupHours),
+    ...plainBackupFindings(snapshot, first.vars),
     ...driftFindings(snapshot),
     ...securityFindings(snapshot),
     ...releaseFindings(snapshot.hosts, snapshot.at),
@@ -131,6 +133,12 @@ function backupFindings({ backup, at }: ClusterSnapshot, hours: number): readonl
   const message =
     backup === undefined ? 'there is no backup' : `the last backup is ${formatCount(Math.floor(age), 'hour')} old`;
   return [createFinding('warning', 'backup', message, { fix: 'npx konverge backup' })];
+}
+
+function plainBackupFindings({ backup }: ClusterSnapshot, { backup: { recipients } }: ClusterVars): readonly Finding[] {
+  if (backup?.isPlain !== true || recipients?.length === 0) return [];
+  const fix = `${recipients === undefined ? `${encryptBackupsFix}; then run ` : ''}npx konverge backup`;
+  return [createFinding('warning', 'backup', "the last backup has the cluster's keys, and is not encrypted", { fix })];
 }
 
 function driftFindings({ drift }: ClusterSnapshot): readonly Finding[] {

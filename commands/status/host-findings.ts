@@ -82,14 +82,17 @@ function clockFindings({ clockMs, synchronized, isChronySilent }: HostStatus, ma
   return synchronized ? [] : [createFinding('warning', 'clock', clockNotSynchronized, { fix: clockFix })];
 }
 
-/** Checks the scheduled backups of a control-plane node, if `backup.schedule` is set. */
+/** Checks the scheduled backups of a control-plane node, unless `backup.schedule` is `never`. */
 function backupFindings(
   { backup, backupFailed, backupTimerSince }: HostStatus,
   { groups, vars }: ClusterHost,
   at: Date,
 ): readonly Finding[] {
-  if (vars.backup.schedule === undefined || !groups.includes('controlPlane')) return [];
-  const fix = 'journalctl -u konverge-backup; systemctl list-timers';
+  if (vars.backup.schedule === 'never' || !groups.includes('controlPlane')) return [];
+  const hasTimer = backupFailed || backupTimerSince !== undefined;
+  const fix = hasTimer
+    ? 'journalctl -u konverge-backup; systemctl list-timers'
+    : 'npx konverge site --tags backup-schedule';
   if (backupFailed) return [createFinding('warning', 'backup', 'the last scheduled backup failed', { fix })];
   // A new timer has not had the time to run.
   const since = backup ?? backupTimerSince;

@@ -1,6 +1,7 @@
 import { parseRenewal, printRenewal, type Renewal } from '../../cluster/features/certificates/status.ts';
 import { defineCurlAsKubelet, timedKubectl } from '../../kube/api/kubectl.ts';
-import { backupTimerFile, scheduledBackupDir } from '../../kube/backup/timer.ts';
+import { parseBackupName } from '../../kube/backup/names.ts';
+import { backupTimerFile, printNewestScheduledBackup } from '../../kube/backup/timer.ts';
 import { readMetricsUrl } from '../../kube/etcd/database.ts';
 import { isUnprotected } from '../../kube/etcd/protection.ts';
 import { parseReport, type Report, reports } from '../../kube/host/report.ts';
@@ -11,7 +12,6 @@ import { parseRuntimeVersions, printRuntimeVersions, type RuntimeVersions } from
 import { concurrentProbe, type Probe, sh } from '../../lib/index.ts';
 import { named, probeTimeout, timeoutExitCode } from '../../lib/internal.ts';
 import type { PublicKey } from '../../lib/resources/packages/openpgp.ts';
-import { parseBackupTime } from '../../roles/backup/internal.ts';
 import { parseRepositoryKey, printRepositoryKey } from './repository-key.ts';
 
 /** The state of one host, read without depending on any other host. */
@@ -83,7 +83,7 @@ command -v chronyc >/dev/null || echo "ntp $(${probeTimeout} timedatectl show --
 ${vip === undefined ? sh`` : sh`ip -o addr show to ${`${vip}/32`} | grep -q . && echo 'vip yes'`}
 ${printUnfinished}
 [ ! -e ${rotationMarker} ] || echo "rotation $(tail -n 1 ${rotationMarker})"
-echo "backup $(ls ${scheduledBackupDir} 2>/dev/null | tail -n 1)"
+echo "backup $(${printNewestScheduledBackup})"
 [ ! -e ${backupTimerFile} ] || echo "backup-timer $(stat -c %Y ${backupTimerFile})"
 ! systemctl is-failed --quiet konverge-backup.service 2>/dev/null || echo 'backup-failed yes'
 ${printRenewal}
@@ -141,7 +141,7 @@ function parseHostStatus(report: Report, hasApi: boolean): HostStatus {
             quota: Number(getValue('etcd_server_quota_backend_bytes')),
           },
     unfinished: parseUnfinished(report),
-    backup: parseBackupTime(getValue('backup') ?? ''),
+    backup: parseBackupName(getValue('backup') ?? '')?.at,
     backupTimerSince: report('backup-timer').map((seconds) => new Date(Number(seconds) * 1000))[0],
     backupFailed: reports(report, 'backup-failed'),
     rotation: getValue('rotation')?.split(' ')[0],

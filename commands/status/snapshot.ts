@@ -1,5 +1,3 @@
-import { existsSync, readdirSync, statSync } from 'node:fs';
-import { join, resolve } from 'node:path';
 import { hasNetworkPlugin } from '../../cluster/core/settings.ts';
 import type { Finding } from '../../cluster/core/status.ts';
 import {
@@ -46,7 +44,6 @@ import {
   type ReadContext,
   sh,
 } from '../../lib/index.ts';
-import { isBackupOf } from '../../roles/backup/internal.ts';
 import {
   type ClusterState,
   certificateExpiryProbe,
@@ -56,6 +53,7 @@ import {
   type Expiry,
   firstToExpire,
 } from '../../roles/verify/internal.ts';
+import { type Backup, findNewestBackup } from './backups.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 import { checkNodes } from './node-checks.ts';
 import { type Pressure, pressureProbe, type Reasons, readReasons } from './reasons.ts';
@@ -156,7 +154,7 @@ export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boo
     dataPlane,
     addons: controlPlane && (await toOutcome(probeAddons(context, controlPlane))),
     encryption: await toOutcome(probeEncryption(context, reachable, isReady)),
-    backup: findNewestBackup(context.folder, hosts[0]?.vars.backup.directory ?? '', hosts[0]?.vars.cluster.name ?? ''),
+    backup: await findNewestBackup(context, controlPlane, reachable),
     drift: await pendingDrift,
     acceptedNotes: readProjectSettings(context.folder).settings.accepted,
   };
@@ -276,23 +274,6 @@ async function probeEtcd(
     return client && toOutcome(context.read(client.name, etcdStateProbe(defineExternalEtcdctl(external))));
   if (controlPlane === undefined) return undefined;
   return toOutcome(context.read(controlPlane.name, etcdStateProbe(defineStackedEtcdctl(getApiServer(controlPlane)))));
-}
-
-interface Backup {
-  readonly file: string;
-  readonly at: Date;
-  readonly bytes: number;
-}
-
-/** Returns the cluster's newest backup in `folder`, which is relative to the inventory directory, or undefined if there is none. */
-function findNewestBackup(inventory: string, folder: string, cluster: string): Backup | undefined {
-  const directory = resolve(inventory, folder);
-  if (!existsSync(directory)) return undefined;
-  const backups = readdirSync(directory).filter((name) => isBackupOf(cluster, name));
-  const newest = backups.toSorted().at(-1);
-  if (newest === undefined) return undefined;
-  const { mtime, size } = statSync(join(directory, newest));
-  return { file: join(directory, newest), at: mtime, bytes: size };
 }
 
 /** API state that `status` needs in addition to what role verify reads. */

@@ -4,10 +4,12 @@ import { type ApiServer, defineKubectl } from '../api/kubectl.ts';
 import { type StaticPod, staticPodManifestPath } from '../control-plane/static-pod.ts';
 import { currentManifest } from '../control-plane/stop.ts';
 import { printComparison, splitMessage } from '../etcd/comparison.ts';
-import { etcdClientOptions, installEtcdTools } from '../etcd/etcdctl.ts';
+import { etcdClientOptions, installEtcdTools, noEtcdutl } from '../etcd/etcdctl.ts';
 import { clientUrl } from '../etcd/members.ts';
+import { parseReport } from '../host/report.ts';
 import { componentFilesRoot } from '../kubeadm/component-files.ts';
 import type { Machine } from '../kubeadm/config.ts';
+import { parseClusterId, printRecordedClusterId, recordClusterId } from './cluster-id.ts';
 import type { BackupVars } from './vars.ts';
 
 /** Name of the archive in the script's working directory. */
@@ -21,12 +23,15 @@ export const archiveFile = `${workFolder}/${archiveName}`;
 export const survivorFolder = '/var/lib/konverge/survivor';
 export const survivorSnapshot = `${survivorFolder}/snapshot.db`;
 
-type Settings = Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'>;
+interface Settings extends Pick<BackupVars, 'externalEtcd' | 'versions' | 'cluster'> {
+  /** Runs in the working directory, with the member's `endpoint status` as JSON in `$output`. It may exit. */
+  readonly beforeSnapshot?: Script;
+}
 
 /**
  * Builds the script that empties `folder` on a control-plane node and creates the archive there. The archive holds a
- * verified etcd snapshot and the cluster's keys and configuration. The script prints three lines: the snapshot status
- * as JSON, the archive's size and its sha256. With stacked etcd, it compares the members of `controlPlanes`.
+ * verified etcd snapshot and the cluster's keys and configuration. The script prints an `ArchiveReport`, and sets
+ * `$failure` to that field. With stacked etcd, it compares the members of `controlPlanes`.
  */
 export function archiveScript(
   settings: Settings,
@@ -41,8 +46,9 @@ verdict=
 ${members.length < 2 ? sh`` : keepGoodMembers(members, flags)}
 for endpoint; do
   # Check the member first: "snapshot save" would wait its full timeout for a member that is down.
-  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status 2>&1) &&
-    output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
+  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=10s endpoint status -w json 2>&1) || continue
+  ${settings.beforeSnapshot ?? sh``}
+  output=$(ctl --endpoints="$endpoint" ${flags} --command-timeout=600s snapshot save snapshot.db 2>&1) && break
 done
 [ -s snapshot.db ] || { printf '%s\n' "$output" >&2; exit 1; }
 ctl --endpoints="$endpoint" ${flags} member list -w json >members.json || exit 1
@@ -52,6 +58,7 @@ if [ "$verdict" != diverged ]; then
   # A member that has started empty lacks this ConfigMap, and there may be no other member to compare it with.
   k -n kube-system get configmap kubeadm-config -o name >/dev/null || exit 1
   k -n kube-system get configmaps -o yaml >configmaps.yaml || exit 1
+  ${recordClusterId} || exit 1
 fi
 ${recordRunningVersions(flags)}`;
   return packArchive(settings, folder, collect);
@@ -76,6 +83,35 @@ export function parseSnapshotRevision(status: string): number | undefined {
   return revision === undefined ? undefined : Number(revision);
 }
 
+export interface ArchiveReport {
+  /** Undefined if the API is down, and the node has no record of it. */
+  readonly id: string | undefined;
+  /** Undefined if etcdutl is missing or has failed. */
+  readonly revision: number | undefined;
+  /** Set if etcdutl has failed on the snapshot. */
+  readonly failure: string | undefined;
+  readonly bytes: number;
+  readonly sha256: string;
+}
+
+export function parseArchiveReport(out: string): ArchiveReport {
+  const report = parseReport(out);
+  const get = (key: string): string => report(key).at(-1) ?? '';
+  return {
+    id: parseClusterId(get('cluster-id')),
+    revision: parseSnapshotRevision(get('snapshot')),
+    failure: get('failure') || undefined,
+    bytes: Number(get('bytes')),
+    sha256: get('sha256').slice(0, 64),
+  };
+}
+
+/** Sets `$status` and `$failure`. A release without etcdutl is no failure: the checksum has been verified. */
+const readSnapshotStatus = sh`failure=
+status=$(utl snapshot status snapshot.db -w json 2>../errors) || grep -qF ${noEtcdutl} ../errors ||
+  failure="etcdutl cannot read the snapshot: $(grep -v -e '^Deprecated' -e '^$' ../errors | sed -n 1p)"
+rm -f ../errors`;
+
 /** `collect` writes snapshot.db to the current directory. `manifest` returns the path of a component's manifest. */
 function packArchive(
   { externalEtcd, versions, cluster }: Settings,
@@ -98,14 +134,15 @@ ${installEtcdTools(externalEtcd !== undefined, manifest('etcd'))}
 printf '%s\n' ${about} >about.json
 ${collect}
 ${verifySnapshotChecksum('snapshot.db')}
-status=$(utl snapshot status snapshot.db -w json 2>/dev/null) || status={}
+${readSnapshotStatus}
 cp -a /etc/kubernetes/pki pki || exit 1
 [ ! -d /etc/kubernetes/etcd-client ] || cp -a /etc/kubernetes/etcd-client etcd-client || exit 1
 [ ! -d ${componentFilesRoot} ] || cp -a ${componentFilesRoot} files || exit 1
 keys=$(sed -n 's/^ *- --encryption-provider-config=//p' ${manifest('kube-apiserver')})
 [ -z "$keys" ] || cp -a "$keys" encryption.yaml || exit 1
 tar -czf ../${archiveName} -- * && cd .. && remove_tree ${folder}/content || exit 1
-printf '%s\n' "$status" "$(stat -c %s ${archiveName})" "$(sha256sum <${archiveName})"`;
+printf '%s\n' "cluster-id $(${printRecordedClusterId})" "snapshot $status" "failure $failure" \
+  "bytes $(stat -c %s ${archiveName})" "sha256 $(sha256sum <${archiveName})"`;
 }
 
 /** Replaces configured versions in about.json with the running ones, which differ in the backup before an upgrade. */

@@ -1,5 +1,4 @@
-import { type AnyResource, absent, type Probe, service, sh } from '../../lib/index.ts';
-import { named } from '../../lib/internal.ts';
+import { type AnyResource, absent, type Script, service, sh } from '../../lib/index.ts';
 
 export const backupProgram = '/usr/local/sbin/konverge-backup';
 export const backupTimer = 'konverge-backup.timer';
@@ -8,11 +7,8 @@ export const backupTimerFile = `/etc/systemd/system/${backupTimer}`;
 /** Directory for scheduled backups on a control-plane node. Only root can read it. */
 export const scheduledBackupDir = '/var/lib/konverge/backups';
 
-export const hasScheduledBackupsProbe: Probe<boolean> = {
-  script: named('scheduled-backups', sh`ls -A ${scheduledBackupDir} 2>/dev/null || :`),
-  parse: (out) => out.length > 0,
-  assumed: false,
-};
+/** Prints the file name of the newest one, if any. */
+export const printNewestScheduledBackup: Script = sh`ls ${scheduledBackupDir} 2>/dev/null | grep 'Z[.]tgz$' | tail -n 1`;
 
 /** Keeps the backups. */
 export const backupTimerAbsent = (): readonly AnyResource[] => [

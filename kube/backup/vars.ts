@@ -15,14 +15,12 @@ export const backupSettings = z.strictObject({
     .describe('directory on the controller, relative to the inventory directory'),
   recipients: z
     .array(fields.pattern(/^age1[0-9a-z]+$/, 'is not an age public key', 'age1example0public0key'))
-    .default([])
-    .describe('age public keys to encrypt backups to; if empty, backups are unencrypted and have mode 0600'),
+    .optional()
+    .describe('age public keys to encrypt backups to, or [] for plain backups; default: those in .age-recipients'),
   schedule: fields
     .pattern(/^[\w*.,:/ -]+$/, 'is not a systemd calendar expression', 'Mon..Fri 04:00')
-    .optional()
-    .describe(
-      'when each control-plane node takes a local backup, in systemd.time(7) format, such as 01:30; default: never',
-    ),
+    .default('01:30')
+    .describe('when each control-plane node takes a local backup, in systemd.time(7) format, or never'),
   keep: z
     .int()
     .min(1)

@@ -1,5 +1,6 @@
 import { type AnyResource, absent, type HostHandle } from '../../lib/index.ts';
 import { roleRecordsDir } from '../../lib/internal.ts';
+import { clusterIdFile } from '../backup/cluster-id.ts';
 import { backupTimerAbsent } from '../backup/timer.ts';
 import { approverTimerAbsent, renewalTimerAbsent } from '../certificates/timer.ts';
 import { getHostRole, hostApiServer } from '../control-plane/nodes.ts';
@@ -47,7 +48,7 @@ export async function resetNode(handle: HostHandle, settings: ClusterSettings, r
   await handle.ensure(
     ...renewalTimerAbsent(),
     role === 'control-plane' && approverTimerAbsent(),
-    role === 'control-plane' && backupTimerAbsent(),
+    role === 'control-plane' && [backupTimerAbsent(), absent(clusterIdFile)],
     ...(await balancersStopped(handle, settings, role)),
     resetHost({ name: host.name, api: hostApiServer(host, settings) }, settings),
     // Without its configuration the kubelet would restart in a loop.

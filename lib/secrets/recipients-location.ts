@@ -44,7 +44,11 @@ function findNearest(folder: string, root: string, findIn: (folder: string) => s
  * Within the project `root`, the search ends there. Without a result, the list of `root` applies, which may be missing.
  */
 export const recipientsFileOf = (file: string, root: string): string =>
-  findNearest(dirname(resolveLinks(file)), resolveLinks(root), findListIn);
+  recipientsFileIn(dirname(resolveLinks(file)), root);
+
+/** Like `recipientsFileOf`, for any file in `folder`. */
+export const recipientsFileIn = (folder: string, root: string): string =>
+  findNearest(resolveLinks(folder), resolveLinks(root), findListIn);
 
 /** Returns the list that a user expects from the path of a file: it follows no link, and may be misspelled or misplaced. */
 export function expectedListOf(file: string, root: string): string {

@@ -40,7 +40,8 @@ export function hasReaderBeyond(linkList: string, targetList: string, root: stri
   return dirname(linkList) !== root && listKeys(linkList).some((key) => !keys.includes(key));
 }
 
-function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
+/** Returns each key of a list with its `FILE:LINE`, without validating it. */
+export function readRecipientsFile(file: string): readonly { readonly recipient: string; readonly source: string }[] {
   if (!existsSync(file)) return [];
   return requireText(file, readTextFile(file))
     .split('\n')

@@ -1,13 +1,5 @@
-import { createHash } from 'node:crypto';
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
-import {
-  archiveFile,
-  archiveScript,
-  parseSnapshotRevision,
-  survivorArchiveScript,
-  workFolder,
-} from '../../kube/backup/archive-script.ts';
+import { archiveScript, survivorArchiveScript, workFolder } from '../../kube/backup/archive-script.ts';
+import { encryptBackupsFix } from '../../kube/backup/recipients.ts';
 import { type BackupVars, backupVars } from '../../kube/backup/vars.ts';
 import {
   actingNode,
@@ -21,21 +13,9 @@ import { listEndpointHosts } from '../../kube/etcd/external/peers.ts';
 import { diagnoseFix, restoreBackupCommand } from '../../kube/etcd/repairs.ts';
 import { readIfReachable } from '../../kube/query-hosts.ts';
 import { clusterVersionsProbe, configuredVersion } from '../../kube/upgrade/versions.ts';
-import {
-  type Context,
-  defineRole,
-  type HostView,
-  lines,
-  quote,
-  type Resource,
-  refused,
-  removal,
-  type Script,
-  sh,
-  type Writer,
-} from '../../lib/index.ts';
-import { assertNoProblems, writeEncrypted } from '../../lib/internal.ts';
-import { backupName, pruneBackups } from './files.ts';
+import { type Context, defineRole, type HostView, quote, refused } from '../../lib/index.ts';
+import { assertNoProblems } from '../../lib/internal.ts';
+import { type BackupResult, newBackup } from './new-backup.ts';
 import { findSurvivors, withNewestSnapshot } from './survivor.ts';
 
 /**
@@ -101,64 +81,11 @@ function reportBackup(context: Context, vars: BackupVars, out: BackupResult): vo
   const revision = out.revision === undefined ? '' : `, etcd revision ${out.revision}`;
   context.note(`saved ${out.file} (${(out.bytes / 1_048_576).toFixed(1)} MiB${revision}, sha256 ${out.sha256})`);
   if (out.revision === undefined) {
-    context.note('etcdutl could not read the snapshot, so a restore may fail: the etcd images 3.6.0 to 3.6.4 lack it');
+    context.note('this etcd has no etcdutl, which a restore needs: the etcd images 3.6.0 to 3.6.4 lack it');
   }
-  if (vars.recipients.length === 0) {
-    context.note('the backup contains the private keys of the cluster and is not encrypted: set backup.recipients');
+  for (const line of out.recipients.invalid) context.note(`${line} is not an age public key, and was skipped`);
+  if (vars.recipients === undefined && out.recipients.keys.length === 0) {
+    context.note(`the backup contains the private keys of the cluster and is not encrypted: ${encryptBackupsFix}`);
   }
   for (const name of out.pruned) context.note(`deleted old backup ${name} (backup.keep is ${vars.keep})`);
-}
-
-interface BackupResult {
-  readonly file: string;
-  readonly bytes: number;
-  readonly sha256: string;
-  /** The etcd revision, or undefined if the etcd tools do not report it. */
-  readonly revision: number | undefined;
-  readonly pruned: readonly string[];
-}
-
-const chunkMiB = 8;
-
-/** Takes a backup and downloads it to the controller. An existing backup never satisfies this resource. */
-function newBackup(vars: BackupVars, createArchive: Script): Resource<undefined, BackupResult> {
-  const self: Resource<undefined, BackupResult> = {
-    kind: 'backup',
-    id: vars.cluster,
-    probe: { script: sh`:`, parse: () => undefined },
-    diff: (_, prior) => (prior.changed(self) ? [] : [{ path: `create a backup in ${vars.directory}` }]),
-    async apply(host) {
-      mkdirSync(vars.directory, { recursive: true, mode: 0o700 });
-      const { stdout } = await host.run(createArchive, {
-        what: 'archive the etcd snapshot, PKI and configuration',
-        timeout: 1800,
-      });
-      const [status = '{}', size = '', checksum = ''] = stdout.toString('utf8').trim().split('\n').slice(-3);
-      const bytes = Number(size);
-      const sha256 = checksum.slice(0, 64);
-      const file = join(vars.directory, backupName(vars.cluster, new Date(), vars.recipients.length > 0));
-      await writeEncrypted(file, downloadArchive(host, bytes, sha256), vars.recipients);
-      await host.run(lines(removal, sh`remove_tree ${workFolder}`), {
-        what: 'delete the temporary archive on the host',
-      });
-      const revision = parseSnapshotRevision(status);
-      return { file, bytes, sha256, revision, pruned: pruneBackups(vars.directory, vars.cluster, vars.keep) };
-    },
-  };
-  return self;
-}
-
-/** Downloads the archive in chunks. @throws Refused after the last chunk if the checksum differs from the host's */
-async function* downloadArchive(host: Writer, size: number, sha256: string): AsyncGenerator<Uint8Array> {
-  const hash = createHash('sha256');
-  for (let offsetMiB = 0; offsetMiB * 1_048_576 < size; offsetMiB += chunkMiB) {
-    const { stdout } = await host.run(sh`dd if=${archiveFile} bs=1M skip=${offsetMiB} count=${chunkMiB} 2>/dev/null`, {
-      what: `download the backup: ${Math.min(100, Math.round((offsetMiB * 104_857_600) / size))} %`,
-      secret: true,
-    });
-    hash.update(stdout);
-    yield stdout;
-  }
-  if (hash.digest('hex') === sha256) return;
-  throw refused('backup checksum mismatch after download', { fix: 'run npx konverge backup again' });
 }

@@ -1,3 +1,3 @@
 // What cluster/ and commands/ use of this role. Unlike index.ts, it is not public.
 
-export { isBackupOf, parseBackupTime } from './files.ts';
+export { listBackups, type StoredBackup } from './files.ts';

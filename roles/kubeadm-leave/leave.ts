@@ -3,7 +3,7 @@ import { ignoreAdmissionErrors } from '../../kube/api/admission.ts';
 import { defineKubectl } from '../../kube/api/kubectl.ts';
 import { deleteNode, kubeletHeartbeatProbe } from '../../kube/api/nodes.ts';
 import { waitForStackedEtcd } from '../../kube/api/waits.ts';
-import { hasScheduledBackupsProbe, scheduledBackupDir } from '../../kube/backup/timer.ts';
+import { userKubeconfigAbsent } from '../../kube/certificates/user-kubeconfig.ts';
 import {
   controlPlaneTarget,
   hostApiServer,
@@ -47,13 +47,24 @@ import {
   waitFor,
 } from '../../lib/index.ts';
 import { assertNoProblems } from '../../lib/internal.ts';
+import { kubeconfig } from '../kubeconfig/index.ts';
+import { removeScheduledBackups } from './backups.ts';
 import { decideLeave, type LeaveStep } from './decide-leave.ts';
 import { localClaimsProbe } from './local-volumes.ts';
 
 export const kubeadmLeaveVars = z.strictObject({
   ...clusterShape,
   leaving: z
-    .array(z.strictObject({ name: z.string(), address: z.string(), groups: z.array(z.string()) }))
+    .array(
+      z.strictObject({
+        name: z.string(),
+        address: z.string(),
+        groups: z.array(z.string()),
+        kubeconfigUsers: kubeconfig.schema.shape.users.describe(
+          'users whose copy of admin.conf is deleted from a control-plane node',
+        ),
+      }),
+    )
     .describe('hosts to remove, including those that no longer exist'),
   drainSeconds: z.int().positive().default(300).describe('drain timeout for each host, in seconds'),
   deleteUnmanagedPods: z
@@ -212,7 +223,7 @@ async function connectIfAlive(context: Context, name: string): Promise<HostHandl
 }
 
 interface LeaveContext {
-  readonly host: Omit<HostView, 'vars'>;
+  readonly host: Omit<HostView, 'vars'> & Partial<Pick<LeavingHost, 'kubeconfigUsers'>>;
   /** The host being removed, or undefined if it is unreachable. */
   readonly handle: HostHandle | undefined;
   /** A healthy control-plane node that remains in the cluster. */
@@ -241,13 +252,11 @@ async function runStep(context: Context, step: LeaveStep, leaveContext: LeaveCon
       if (handle === undefined) return;
       if (findEtcdMember({ ...host, members: leaveContext.etcd?.members }) === undefined)
         await handOverEndpoint(leaveContext);
+      // The copies are recognized by admin.conf, which the reset deletes.
+      if (host.groups.includes(vars.controlPlaneGroup))
+        await handle.ensure((host.kubeconfigUsers ?? []).map((user) => userKubeconfigAbsent(user)));
       await resetNode(handle, vars, leaveContext.rejoinsFrom);
-      if (await handle.read(hasScheduledBackupsProbe)) {
-        context.note(
-          `${host.name} keeps its backups in ${scheduledBackupDir}, which contain the cluster's keys and Secrets; move or delete them`,
-          { id: 'backups-kept' },
-        );
-      }
+      await removeScheduledBackups(context, handle, vars.controlPlaneGroup);
     },
     'delete-node': () => via.ensure(deleteNode(host.name, api)),
   };

@@ -170,7 +170,7 @@ export async function adoptUnderLoad(
       ),
     ),
   ).toBe('canary');
-  expect(readdirSync(join(project, 'backups'))).toHaveLength(1);
+  expect(readdirSync(join(project, 'backups')).filter((name) => name.endsWith('.tgz'))).toHaveLength(1);
   return result;
 }
 

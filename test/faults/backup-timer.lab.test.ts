@@ -56,11 +56,13 @@ it('a backup fails on a full disk, leaves no file, and is reported by status', (
   expect(runStatus(...args).findings.filter((finding) => finding.includes('last scheduled backup'))).toEqual([]);
 });
 
-it('removing the schedule removes the timer and keeps the backups', () => {
-  expect(site('--tags', 'backup-schedule')).toMatchObject({ code: 0, failures: [] });
+it('the schedule never removes the timer and keeps the backups, and the default installs it again', () => {
+  expect(site('--tags', 'backup-schedule', '-e', 'backup.schedule=never')).toMatchObject({ code: 0, failures: [] });
   for (const host of groups.controlPlane) {
     expect(ssh(host, 'systemctl cat konverge-backup.timer >/dev/null 2>&1 && echo there || echo gone')).toBe('gone');
     expect(listBackups(host)).toHaveLength(2);
     ssh(host, `rm -r /run/systemd/system/konverge-backup.timer.d ${folder} && systemctl daemon-reload`);
   }
+  expect(site('--tags', 'backup-schedule')).toMatchObject({ code: 0, failures: [] });
+  for (const host of groups.controlPlane) expect(ssh(host, 'systemctl is-active konverge-backup.timer')).toBe('active');
 });

@@ -5,7 +5,7 @@ proves:
   Backup and restore of three members of external etcd: hosts without a cluster
 */
 
-import { readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { globSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { plannedContent, planRole } from '../../entries/testing.ts';
@@ -34,8 +34,10 @@ test('with three members, an interrupted restore resumes and discards the writes
   const step = backup({ directory, cluster: 'lab', versions: { etcd: '3.4.23' }, externalEtcd, keep: 1 });
   expect((await cluster.run(step, 'mn01', { check: true })).changed).toEqual(['mn01: backup lab']);
   const created = await cluster.run(step, 'mn01');
-  expect(created.notes[0]).toMatch(/^saved \S+\/lab-\S+Z\.tgz \([\d.]+ MiB, etcd revision \d+, sha256 [0-9a-f]{64}\)$/);
-  const [file = ''] = readdirSync(directory);
+  expect(created.notes[0]).toMatch(
+    /^saved \S+\/lab-\S+Z-3f2a9c1e\.tgz \([\d.]+ MiB, etcd revision \d+, sha256 [0-9a-f]{64}\)$/,
+  );
+  const [file = ''] = globSync('*.tgz', { cwd: directory });
   expect(statSync(join(directory, file)).mode & 0o777).toBe(0o600);
   expect(await sh('ls /var/lib/konverge/backup 2>/dev/null || :')).toBe('');
 
@@ -109,7 +111,7 @@ test('a restore that cannot be repeated is replaced: after the loss of its file,
   async function backUp() {
     const directory = await tempDir();
     await cluster.run(backup({ directory, cluster: 'lab', versions: {}, externalEtcd }), 'mn01');
-    return resolveBackupFile(join(directory, readdirSync(directory).join()));
+    return resolveBackupFile(join(directory, globSync('*.tgz', { cwd: directory }).join()));
   }
   async function run(id: string, file: typeof first, size: number, steps: number) {
     const members = cluster.inventory.slice(0, size).map(({ name, address }) => ({ name, address }));

@@ -7,7 +7,7 @@ import type { ContainerName } from '../lab/layout.ts';
 
 const hostScript = (password: string): string => String.raw`
 label() { sed "s|^|$1 |"; }
-folders='/etc /usr/local /opt/cni /root /home /srv /var/lib/konverge/backups'
+folders='/etc /usr/local /opt/cni /root /home /srv'
 kubelet=$(find /var/lib/kubelet -maxdepth 1 -type f ! -name '*_state' ! -name '.[0-9]*'; find /var/lib/kubelet/pki ! -type d)
 # Backups, caches, and the certificate whose names follow below.
 ignored='~ |/konverge-replaced/|\.old |/\.(kube/cache|cache)/|/ld\.so\.cache |/pki/apiserver\.(crt|key) '

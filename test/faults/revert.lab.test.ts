@@ -55,7 +55,6 @@ it.each(batches)('the %s vars are undone or named after a revert', (batch) => {
   const edited = toVars((entry) => entry.edited ?? entry.sample);
   const start = snapshot();
   site(edited);
-  if (batch === 'host') ssh(host, 'systemctl start konverge-backup.service');
   const direct = snapshot();
   expect(listDifferences(start, direct)).not.toEqual([]);
 

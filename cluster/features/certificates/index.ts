@@ -103,7 +103,7 @@ export const certificatesFeature: Feature = {
       unused: unless((vars) => !usesExternalEtcd({ vars }), 'with an external etcd', 'remove it'),
     },
   },
-  rules: { 'certificates.schedule': (value: unknown) => (value === 'never' ? undefined : calendarEvent(value)) },
+  rules: { 'certificates.schedule': calendarEvent },
   checks: [
     onEachHost(checkAuthorities, controlPlanes),
     onEachHost(checkCertificates, controlPlanes),

@@ -105,10 +105,10 @@ export const leftoverKinds: Readonly<Record<string, LeftoverKind>> = {
   },
   backups: {
     known: [scheduledBackupDir],
-    wanted: (host) => onlyIf(isControlPlane(host) && host.vars.backup.schedule !== undefined, scheduledBackupDir),
+    wanted: (host) => onlyIf(isControlPlane(host) && host.vars.backup.schedule !== 'never', scheduledBackupDir),
     exists: (path) => hasMatch(sh`${path}/*.tgz`),
     describe: (path) =>
-      `this host has no backup.schedule, but ${path} still has backups with the cluster's keys; move or delete them`,
+      `this host takes no scheduled backups, but ${path} still has backups with the cluster's keys; move or delete them`,
   },
   'audit-log': {
     wanted(host) {

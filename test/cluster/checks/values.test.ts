@@ -97,6 +97,7 @@ test.each([
   [`cluster: { certSANs: [${'a'.repeat(64)}.test] }`, 'note cluster.certSANs.0'],
   ['cluster: { endpoint: { name: localhost } }', 'error cluster.endpoint.name'],
   [`backup: { recipients: [${ageKey}, ${ageKey.slice(0, -1)}] }`, 'error backup.recipients.1'],
+  ['backup: { schedule: nevermore }', 'error backup.schedule'],
   ['backup: { schedule: "0 2 * * *" }', 'error backup.schedule'],
   [
     `network: { plugin: manifest, manifest: { url: "ftp://m.test/a", sha256: ${'a'.repeat(64)} } }`,

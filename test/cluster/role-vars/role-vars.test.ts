@@ -87,10 +87,13 @@ test('a worker gets no control-plane roles or ports', async () => {
     preflight, firewalld
       ports: -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp -2379/tcp -2380/tcp -2381/tcp
     kubeadm-files, kube-images, kubeadm-join
+      apiServer.extraArgs.shutdown-delay-duration: unset
       apiServer.extraArgs.encryption-provider-config: unset
       apiServer.extraArgs.encryption-provider-config-automatic-reload: unset
-    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, secrets-encryption, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
+    verify-preflight, calico-preflight, haproxy, keepalived, control-plane-repair, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, secrets-encryption, node-metadata, control-plane-config, kubeconfig, backup-schedule, certificate-schedule, network-ready, unlisted-addons
       not run
+    leftovers
+      unwanted: [ { type: package-mirror, name: /etc/apt/sources.list }, { type: package-mirror, name: /etc/apt/sources.list.d/debian.sources }, { type: package-mirror, name: /etc/yum.repos.d/rocky.repo }, { type: package-mirror, name: /etc/yum.repos.d/rocky-extras.repo }, { type: backups, name: /var/lib/konverge/backups } ]
     kubelet-config
       step: node"
   `);
@@ -109,6 +112,8 @@ test('an external etcd adds the etcd client and moves the etcd ports off the con
       etcd.external: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
     secrets-encryption, backup-schedule, certificate-schedule, verify
       externalEtcd: { endpoints: [ https://192.168.10.51:2379 ], caFile: /etc/kubernetes/etcd-client/ca.crt, certFile: /etc/kubernetes/etcd-client/client.crt, keyFile: /etc/kubernetes/etcd-client/client.key }
+    backup-schedule
+      reserves: [ { path: /var/lib/kubelet, free: 10% }, { path: /var/lib/containerd, free: 15% } ]
     certificate-schedule
       managedEtcd: { group: etcd, certificateDays: 365 }
     etcd-client
@@ -145,10 +150,11 @@ test('a dedicated etcd host runs etcd and no Kubernetes role', async () => {
       requirements.eviction: unset
     preflight, firewalld
       ports: -10250/tcp -10248/tcp -10249/tcp -10256/tcp -9099/tcp -4789/udp -5473/tcp -9098/tcp -30000-32767/tcp -30000-32767/udp -6443/tcp -10257/tcp -10259/tcp -8443/tcp -8404/tcp -vrrp
-    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kube-proxy-config, coredns, kubeadm-objects, calico, secrets-encryption, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
+    kubeadm-files, verify-preflight, calico-preflight, release-notes, runc, containerd, crictl, nerdctl, buildkit, haproxy, keepalived, kube-packages, cni-plugins, kube-images, kubelet-config, control-plane-repair, static-pods, kubeadm-init, kubeadm-objects, kube-proxy-config, coredns, calico, secrets-encryption, kubeadm-join, node-metadata, control-plane-config, kubeconfig, backup-schedule, network-ready, verify, unlisted-addons
       not run
     leftovers
       wanted: []
+      unwanted: [ { type: package-mirror, name: /etc/apt/sources.list }, { type: package-mirror, name: /etc/apt/sources.list.d/debian.sources }, { type: package-mirror, name: /etc/yum.repos.d/rocky.repo }, { type: package-mirror, name: /etc/yum.repos.d/rocky-extras.repo }, { type: backups, name: /var/lib/konverge/backups } ]
     sysctl
       modules: []
       settings.net.bridge.bridge-nf-call-iptables: unset
@@ -260,7 +266,7 @@ test('an endpoint name and custom mirrors reach every role that uses them', asyn
     release-notes
       notes: [ { message: "versions.containerd pins 1.6.33, which is older than the default, 1.7.36", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.runc pins 1.1.12, which is older than the default, 1.4.5", fix: "remove it, and run \`npx konverge upgrade\`" }, { message: "versions.cniPlugins pins 1.4.0, which is older than the default, 1.5.1", fix: "remove it, and run \`npx konverge upgrade\`" } ]
     leftovers
-      unwanted: [ { type: backups, name: /var/lib/konverge/backups } ]
+      unwanted: []
     hostname
       endpoint: { name: k8s-api.test, vip: 192.168.10.240 }
       keepEndpoint: k8s-api.test

@@ -63,7 +63,6 @@ test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
   [
     'scheduled backups are old or failed',
     {
-      schedule: '01:30',
       hosts: {
         mn01: { backup: inDays(-1) },
         mn02: { backup: inDays(-3) },
@@ -75,7 +74,7 @@ test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
   ],
   [
     'a node has no scheduled backup, and no new timer',
-    { schedule: '01:30', hosts: { mn01: { backup: inDays(-1) }, mn02: { backupTimerSince: inDays(-1) } } },
+    { hosts: { mn02: { backup: undefined, backupTimerSince: inDays(-1) }, mn03: { backup: undefined } } },
     5,
     [/mn03: there is no scheduled backup/],
   ],

@@ -26,7 +26,7 @@ const healthyHost = (name: string): ProbedHost => ({
   balancer: new Map(controlPlanes.includes(name) ? controlPlanes.map((backend) => [backend, 'UP']) : []),
   etcd: controlPlanes.includes(name) ? { hasLeader: true, bytes: 1e7, quota: 2 ** 31 } : undefined,
   unfinished: [],
-  backup: undefined,
+  backup: controlPlanes.includes(name) ? inDays(-1) : undefined,
   backupFailed: false,
   renewal: controlPlanes.includes(name) ? { active: true, failed: false } : undefined,
   certificates: [{ path: 'pki/apiserver.crt', until: inDays(300) }],
@@ -41,8 +41,6 @@ export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'status
   /** Overrides by etcd member number. */
   readonly members?: Readonly<Record<number, { readonly healthy?: boolean; readonly raftIndex?: number }>>;
   readonly alarms?: EtcdState['alarms'];
-  /** The value of `backup.schedule`. */
-  readonly schedule?: string;
   /** Further vars, as for `-e`. */
   readonly vars?: readonly string[];
   /** Keeps the notes about the old versions of the fixture, which every status would have. */
@@ -51,7 +49,6 @@ export interface SnapshotOverrides extends Partial<Omit<ClusterSnapshot, 'status
 
 /** Builds the status of a healthy cluster with these overrides. */
 export async function statusWith({
-  schedule,
   vars = [],
   nodes,
   members,
@@ -59,7 +56,7 @@ export async function statusWith({
   withReleaseNotes = false,
   ...overrides
 }: SnapshotOverrides = {}): Promise<Status> {
-  const extraVars = await parseOverrides([...vars, ...(schedule === undefined ? [] : [`backup.schedule=${schedule}`])]);
+  const extraVars = await parseOverrides(vars);
   const { hosts } = await loadFixture({ overrides: extraVars });
   const statuses = hosts.map(({ name }): readonly [string, ProbeOutcome<ProbedHost>] => {
     const override = overrides.hosts?.[name];

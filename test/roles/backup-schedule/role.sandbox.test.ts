@@ -16,8 +16,12 @@ describe.each(['01:30', 'Mon..Fri 04:00', '*-*-* 00/6:00:00'])('schedule %s', (s
   });
 });
 
-test('removes the timer and the script if no schedule is set', async () => {
-  expect(resourceTitles(await planRole(backupSchedule(vars)))).toEqual([
+test('takes a backup each night by default', async () => {
+  expect(plannedContent(await planRole(backupSchedule(vars)), 'konverge-backup.timer')).toContain('OnCalendar=01:30\n');
+});
+
+test('removes the timer and the script with the schedule never', async () => {
+  expect(resourceTitles(await planRole(backupSchedule({ ...vars, schedule: 'never' })))).toEqual([
     'service konverge-backup.timer',
     'absent /etc/systemd/system/konverge-backup.timer',
     'absent /etc/systemd/system/konverge-backup.service',

@@ -22,7 +22,7 @@ async function backUp({
   check = false,
 }) {
   const directory = await tempDir();
-  writeFileSync(join(directory, 'lab-2020-01-01T000000Z.tgz'), '');
+  writeFileSync(join(directory, 'lab-2020-01-01T000000Z-aaaaaaaa.tgz'), '');
   const outputs = {
     ...stateOutputs('api failing'),
     'etcd-comparison': comparisonOutput(comparison),
@@ -34,11 +34,17 @@ async function backUp({
       script === fileExistsProbe(adminConf).script.text ? 'yes' : answerBeforeChanges(outputs, down)(host, script),
     reply(host, script) {
       if (script.includes('copy_database')) return statuses[inventory.findIndex(({ name }) => name === host)] ?? '';
-      return script.startsWith('dd ') ? 'x' : `{"revision":100}\n1\n${hash('sha256', 'x')}`;
+      return script.startsWith('dd ')
+        ? 'x'
+        : `cluster-id aaaaaaaa\nsnapshot {"revision":100}\nbytes 1\nsha256 ${hash('sha256', 'x')}`;
     },
   });
   const result = await hosts.run(backup({ directory, cluster: 'lab', versions: {}, keep: 1 }), 'mn01', { check });
-  return { said: result.said().join('\n'), notes: result.notes.join('\n'), files: readdirSync(directory) };
+  return {
+    said: result.said().join('\n'),
+    notes: result.notes.join('\n'),
+    files: readdirSync(directory).filter((name) => name !== '.gitignore'),
+  };
 }
 
 test('saves the readable database with the highest revision, keeps older backups, and names the next command', async () => {

@@ -94,7 +94,7 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
           'etcd-state': etcdOutput(['mn01', 'mn02']),
           'pod-network': '',
           'static-pod-markers': '',
-          'scheduled-backups': 'lab-2026-03-01T013000Z.tgz',
+          'scheduled-backups': 'newest lab-2026-03-01T013000Z.tgz',
           'network-plugin': '',
           'plugin-unremovable': '',
           'drain-state': drainOutput(pods),
@@ -112,9 +112,9 @@ describe('two of three control-plane nodes leave, and mn03 is powered off', () =
     expect(result.said().flatMap((line) => /remove etcd member (\w+)/.exec(line)?.[1] ?? [])).toEqual(['mn03', 'mn02']);
   });
 
-  test('a note names the backups that a removed node keeps', async () => {
-    const { notes } = await twoLeaving([]).run(step, 'mn01', { check: true });
-    expect(notes.join()).toContain('mn02 keeps its backups in /var/lib/konverge/backups');
+  test('the kubeconfig is deleted while admin.conf exists, and the backups once their timer is gone', async () => {
+    const said = (await twoLeaving([]).run(step, 'mn01', { check: true })).said().join('\n');
+    expect(said).toMatch(/mn02: command ~root\/.kube\/config.*mn02: kubeadm-reset.*mn02: command scheduled backups/s);
   });
 
   test('a webhook that rejects the drain of one stops the removal of both, unless it is ignored', async () => {

@@ -10,11 +10,12 @@ const clientFiles = {
   certFile: '/etc/kubernetes/etcd-client/client.crt',
   keyFile: '/etc/kubernetes/etcd-client/client.key',
 };
-// A kubectl stub that reports a ready API server. The API is not under test.
+export const clusterId = '3f2a9c1e';
+// A kubectl stub that reports a ready API server and the UID of kube-system. The API is not under test.
 const controlPlane = `mkdir -p /usr/local/bin /etc/kubernetes/pki /etc/kubernetes/manifests
 echo authority >/etc/kubernetes/pki/ca.crt
 touch /etc/kubernetes/admin.conf
-printf '#!/bin/sh\necho ok\n' >/usr/local/bin/kubectl && chmod +x /usr/local/bin/kubectl`;
+printf '#!/bin/sh\ncase "$*" in *metadata.uid*) echo ${clusterId}-0000 ;; *) echo ok ;; esac\n' >/usr/local/bin/kubectl && chmod +x /usr/local/bin/kubectl`;
 
 /** Creates hosts that run external etcd. `e` is an etcdctl command for mn01 that contacts all members. */
 export async function createCluster(hosts: readonly string[], wrap?: (session: Session) => Session) {

@@ -93,8 +93,8 @@ const hostBatch: Section = {
     'kubeconfig.users': undone(['root', 'ada', 'bob'], { edited: ['root', 'cyd'] }),
     'certificates.schedule': undone('monthly', { edited: 'never' }),
     'certificates.days': undone(100, { with: { 'certificates.schedule': 'monthly' } }),
-    'backup.schedule': kept('01:30', 'has no backup.schedule', { stays: /konverge\/backups\// }),
-    'backup.keep': undone(3, { with: { 'backup.schedule': '01:30' } }),
+    'backup.schedule': undone('02:30'),
+    'backup.keep': undone(3),
   },
 };
 

@@ -66,9 +66,10 @@ const cases: Record<string, Case> = {
     note: 'still applies',
   },
   backups: {
-    set: { backup: { schedule: 'daily' } },
+    set: {},
+    reverted: { backup: { schedule: 'never' } },
     file: ['/var/lib/konverge/backups/a.tgz', ''],
-    note: 'backup.schedule',
+    note: 'takes no scheduled backups',
   },
   'audit-log': {
     set: { security: { audit: { directory: '/opt/audit' } } },

@@ -34,7 +34,7 @@ const { address } = hosts[machine];
 const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true };
 
 /**
- * The changes that UPGRADING.md announces for the first `site` after the update from that release. The backup program
+ * The changes that CHANGELOG.md announces for the first `site` after the update from that release. The backup program
  * contains the version of konverge, so it changes with each release.
  */
 const announced: readonly string[] = [

@@ -44,7 +44,7 @@ export function printKnownKeys(name: string, keys: readonly string[]): Script {
 
   const type = name.slice(name.lastIndexOf('.') + 1);
   return sh`PATH=$PATH:/usr/lib/systemd:/lib/systemd systemd --dump-configuration-items 2>/dev/null |
-  awk -F '[][=]' -v type=${type} -v wanted=${keys.join(' ')} '
+  awk -F '[]=[]' -v type=${type} -v wanted=${keys.join(' ')} '
     /^\[/ { section = $2; next }
     NF > 1 && (section == "Unit" || section == "Install" || tolower(section) == type) {
       known[section "." $1] = 1; all = all " " section "." $1

@@ -66,7 +66,7 @@ export { parseYamlDocument } from './core/yaml.ts';
 export { findYamlCharacter } from './core/yaml-characters.ts';
 export { outUnlessLost } from './engine/ensure-steps/lost-command.ts';
 export { type BoundStep, listPendingDownloads, withSingleReads } from './engine/pending-downloads.ts';
-export { hasRunChanged } from './engine/role-changes.ts';
+export { hasRolePlanned, hasRunChanged } from './engine/role-changes.ts';
 export { failedRollbackError, rolledBackError } from './engine/rollback/errors.ts';
 export { createCluster, withoutLeavingHosts } from './inventory/cluster.ts';
 export { freeFormValues, maskedIfFromEnv } from './inventory/free-form.ts';

@@ -18,13 +18,14 @@ const kind = 'coredns';
 const id = 'pod placement';
 const changes: readonly Change[] = [{ path: 'pods', from: 'all on one Node', to: 'spread over several Nodes' }];
 
+const dependentChanges: readonly Change[] = changes.map((change) => ({
+  ...change,
+  dependsOn: 'where its new pods start',
+}));
+
 /** Replaces `dnsSpread` under `--check`, before the pods exist. */
-export const plannedDnsSpread = (dependsOn?: string): Resource<undefined> =>
-  planned(
-    kind,
-    id,
-    changes.map((change) => ({ ...change, ...(dependsOn !== undefined && { dependsOn }) })),
-  );
+export const plannedDnsSpread = (isCertain = true): Resource<undefined> =>
+  planned(kind, id, isCertain ? changes : dependentChanges);
 
 const annotation = 'konverge/dns-spread';
 const rows = [
@@ -42,14 +43,18 @@ const rows = [
  * Spreads CoreDNS over several Nodes. All its pods land on one Node if only that Node had a network when they were
  * created. One pod is deleted while the others keep serving, and kubeadm's anti-affinity rule moves its replacement.
  * The scheduler may choose the same Node again, so this is tried once per set of Nodes; `verify` reports the result.
+ * `mayMove` says that a dry run has left out a change that replaces the pods or adds a Node.
  */
-export function dnsSpread(api: ApiServer): Resource<DnsPlacement> {
+export function dnsSpread(api: ApiServer, mayMove = false): Resource<DnsPlacement> {
   const listing = { api, namespace: 'kube-system', kinds: ['nodes', 'deployments', 'pods'], rows };
   return {
     kind,
     id,
     probe: listingProbe('dns-placement', listing, parsePlacement),
-    diff: (placement) => (isOnOneNode(placement) && placement.tried !== joinNodeNames(placement) ? changes : []),
+    diff(placement) {
+      if (mayMove) return dependentChanges;
+      return isOnOneNode(placement) && placement.tried !== joinNodeNames(placement) ? changes : [];
+    },
     async apply(host, placement) {
       const [pod] = placement.pods;
       if (pod === undefined) return;

@@ -3,10 +3,13 @@ import { wholeRunState } from '../core/run.ts';
 import type { Emit } from './emit.ts';
 import { resourceTitle } from './results.ts';
 
-const getRunChanges = wholeRunState(() => ({ count: 0 }));
+const getRunChanges = wholeRunState(() => ({ count: 0, plannedBy: new Set<string | undefined>() }));
 
 /** Whether any role of this run has changed a host so far. */
 export const hasRunChanged = (): boolean => getRunChanges().count > 0;
+
+/** Whether this dry run has listed a change of the role so far, on any host. */
+export const hasRolePlanned = (role: string): boolean => getRunChanges().plannedBy.has(role);
 
 /** Follows the events of one role, so that its failure does not claim that the role has changed nothing. */
 export interface ChangeTracker {
@@ -25,6 +28,7 @@ export function trackChanges(emit: Emit): ChangeTracker {
         hasChanged = true;
         getRunChanges().count += 1;
       }
+      if (event.type === 'resource' && event.status === 'would-change') getRunChanges().plannedBy.add(event.role);
       if (event.type === 'resource' && event.status === 'failed') hadChanged.set(resourceTitle(event), hasChanged);
       emit(event);
     },

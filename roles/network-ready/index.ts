@@ -4,7 +4,10 @@ import { findHealthyControlPlane, findInitCandidate, hostApiServer } from '../..
 import { findStalledFaults, limitWait, listStalledNodes } from '../../kube/diagnosis/earlier-faults.ts';
 import { networkReadyVars, waitForPlugin } from '../../kube/network/rollout.ts';
 import { defineRole } from '../../lib/index.ts';
-import { listSelectedHosts } from '../../lib/internal.ts';
+import { hasRolePlanned, listSelectedHosts } from '../../lib/internal.ts';
+
+/** The roles whose changes replace CoreDNS pods or add a Node. */
+const movingRoles = ['coredns', 'kubeadm-objects', 'kubeadm-join', 'kubeadm-upgrade', 'node-drained'];
 
 /**
  * Waits until the network plugin is ready on every selected node, and spreads CoreDNS over more than one node. The plugin is
@@ -26,9 +29,10 @@ export const networkReady = defineRole({
     for (const { message, fix } of stalled.nodes) context.note(`${message}; it was so before this run: ${fix}`);
     const down = new Set([...context.failedHosts, ...listStalledNodes()]);
     const timeout = limitWait(stalled, vars.timeout);
+    const mayMove = context.check && context.inventory.length > 1 && movingRoles.some(hasRolePlanned);
     await context.ensure(
       waitForNodesReady(timeout, api, down, listSelectedHosts()),
-      dnsSpread(api),
+      dnsSpread(api, mayMove),
       ...waitForPlugin({ ...vars, timeout }, api, down, context.check),
     );
   },

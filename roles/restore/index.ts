@@ -126,9 +126,7 @@ k -n kube-system delete pods -l 'tier!=control-plane' --wait=false`;
   // The replaced pods count for the anti-affinity rule until they are gone, so the new ones can start on one node.
   async dns(context, vars) {
     if (context.inventory.length < 2 || !(await isActingNode(context, vars))) return;
-    await context.ensure(
-      context.check ? plannedDnsSpread('where its new pods start') : dnsSpread(hostApiServer(context.host, vars)),
-    );
+    await context.ensure(context.check ? plannedDnsSpread(false) : dnsSpread(hostApiServer(context.host, vars)));
   },
 };
 

@@ -1,5 +1,8 @@
 import { expect, test } from 'vitest';
 import { fakeHosts } from '../../../entries/testing.ts';
+import { inNewRun } from '../../../lib/core/run.ts';
+import { defineRole } from '../../../lib/index.ts';
+import { planned } from '../../../lib/internal.ts';
 import { networkReady } from '../../../roles/network-ready/index.ts';
 import { answerBeforeChanges, inventory, kubeadmStateOutput, stateOutputs } from '../../support/kubernetes-hosts.ts';
 
@@ -43,6 +46,23 @@ test('spreads CoreDNS before it waits for the rollout', async () => {
   // A dry run predicts this change before the cluster exists.
   expect(await run('mn01', [], { host: '', check: true })).toEqual([spread]);
   expect(await run('mn02', [], { host: '', check: true })).toEqual([]);
+});
+
+test.each([
+  ['node-drained', ['where its new pods start']],
+  ['kubeadm-join', ['where its new pods start']],
+  ['chrony', []],
+])('after a change of %s, a dry run lists the spread as depending on %j', async (name, expected) => {
+  const cluster = fakeHosts({
+    hosts: inventory,
+    answer: answerBeforeChanges({ ...stateOutputs(kubeadmStateOutput.controlPlane), 'dns-placement': '' }),
+  });
+  const earlier = defineRole({ name, run: ({ ensure }) => ensure(planned('stub', name, [{ path: 'a' }])) });
+  const spread = await inNewRun(async () => {
+    await cluster.run(earlier(), 'wn01', { check: true });
+    return (await cluster.run(networkReady({ workloads: [] }), 'mn01', { check: true })).appliedChanges;
+  });
+  expect(spread.flatMap(({ changes }) => changes.map(({ dependsOn }) => dependsOn))).toEqual(expected);
 });
 
 test('rejects a workload without a kind', async () => {

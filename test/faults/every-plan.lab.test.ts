@@ -17,6 +17,7 @@ import { changed, env, playbook, ssh } from '../e2e/site.ts';
 import { kubernetes } from '../lab/layout.ts';
 import { overrides } from '../lab/overrides.ts';
 import type { Shape } from '../lab/shape.ts';
+import { moveHosts } from './in-place.ts';
 
 // Each command saves a plan and applies it, on one cluster of two nodes.
 
@@ -38,7 +39,7 @@ const older: Shape = {
   vars: { ...varsAt(kubernetes.previousPatch), ...withEtcdutl },
 };
 const current: Shape = { ...older, vars: varsAt(kubernetes.default) };
-const promoted: Shape = { ...current, controlPlane: ['mn01', 'wn01'], workers: [] };
+const moved: Shape = { ...current, moved: ['wn01'] };
 const alone: Shape = { ...current, workers: [] };
 
 /** Leaves more than 100 MiB of free space in the database. */
@@ -94,8 +95,8 @@ const cases: readonly Case[] = [
     prepare: () => ssh('wn01', `mkdir -p ${replacedFilesDir}`),
     flags: () => ['--clean'],
   },
-  { command: 'change-nodes', shape: promoted, consent: 'lab' },
-  { command: 'remove', shape: { ...promoted, leaving: ['wn01'] }, consent: 'wn01' },
+  { command: 'change-nodes', shape: moved, prepare: () => moveHosts(moved), consent: 'lab' },
+  { command: 'remove', shape: { ...moved, leaving: ['wn01'] }, consent: 'wn01' },
   { command: 'reset', shape: alone, flags: () => ['--whole-cluster'], consent: 'mn01' },
 ];
 
@@ -120,8 +121,9 @@ it('every command that takes --plan has a case', () => {
 
 beforeAll(() => resetHosts(older));
 
-it.each(cases)('$command applies its plan', { timeout: 30 * 60_000 }, ({ command, shape, prepare, flags, consent }) => {
-  prepare?.();
+it.each(cases)('$command applies its plan', { timeout: 30 * 60_000 }, async (each) => {
+  const { command, shape, prepare, flags, consent } = each;
+  await prepare?.();
   const plan = join(folder, 'plan.json');
   const args = flags?.() ?? [];
   const confirmed = [...args, ...(consent === undefined ? [] : ['--yes', consent])];

@@ -8,7 +8,7 @@ proves:
 
 import { expect, it } from 'vitest';
 import { approverTimer, renewalTimer, signerTimer } from '../../kube/certificates/timer.ts';
-import { kubeletServingFile } from '../../kube/paths.ts';
+import { adminConf, caFile, kubeletServingFile } from '../../kube/paths.ts';
 import { expectConverged, resetHosts, run } from '../e2e/cluster.ts';
 import { waitUntil } from '../e2e/leaving.ts';
 import { changed, ssh } from '../e2e/site.ts';
@@ -29,8 +29,18 @@ import { withApiClient } from './api-client.ts';
 const nodes = ['mn01', 'mn02', 'mn03'] as const;
 const kubelet = { ...overrides.kubeadm.kubelet, serverTLSBootstrap: true };
 const stacked: Shape = { controlPlane: nodes, vars: { kubeadm: { ...overrides.kubeadm, kubelet } } };
-const client = { on: 'mn01', timeout: 15 } as const;
 const slow = { timeout: 30 * 60_000 };
+
+/** The kubelet of a control-plane node uses its own API server, so the client takes the endpoint from admin.conf. */
+function createClient() {
+  const on = 'mn01';
+  const login = {
+    server: ssh(on, `sed -n 's/^ *server: //p' ${adminConf}`),
+    ca: ssh(on, `cat ${caFile}`),
+    client: ssh(on, `${printEmbedded(adminConf, 'certificate')}; ${printEmbedded(adminConf, 'key')}`),
+  };
+  return { on, login, timeout: 15 } as const;
+}
 
 /** Adds a trigger to a timer, and takes its random delay away, so that the test need not wait for the calendar. */
 function hurry(host: HostName, timer: string, trigger: string): void {
@@ -95,7 +105,7 @@ it('they renew the certificates of three nodes, and no request fails', slow, asy
   }
   const before = listProcesses(nodes);
 
-  const { failed } = await withApiClient(client, 'renewal timers', () => elapseTimers(nodes));
+  const { failed } = await withApiClient(createClient(), 'renewal timers', () => elapseTimers(nodes));
 
   expect.soft(failed).toEqual([]);
   expect(listProcesses(nodes).filter((process) => before.includes(process))).toEqual([]);
@@ -108,7 +118,7 @@ it('they renew the certificates of three nodes, and no request fails', slow, asy
 });
 
 it("they approve the kubelets' requests for new serving certificates", slow, async () => {
-  const { failed } = await withApiClient(client, 'kubelet approver', async () => {
+  const { failed } = await withApiClient(createClient(), 'kubelet approver', async () => {
     for (const host of nodes) {
       ssh(host, backdateCommand(kubeletServingFile, '/etc/kubernetes/pki/ca'));
       expect(daysLeft(host, `cat ${kubeletServingFile}`)).toBe(20);
@@ -146,7 +156,7 @@ it("they renew an external etcd's certificates without a restart", slow, async (
   expect(listDays()).toEqual([50, 50, 50]);
   const before = listProcesses(hosts);
 
-  const { failed } = await withApiClient(client, 'etcd timers', () => {
+  const { failed } = await withApiClient(createClient(), 'etcd timers', () => {
     hurry('mn01', signerTimer, 'OnCalendar=*:*:0/10');
     return elapseTimers(['mn02', 'mn01']);
   });

@@ -97,9 +97,6 @@ function listDifferences({ groups }: AnsibleInventory, translations: readonly Ho
       'firewall',
       "an active firewalld gets the cluster's ports, and an active ufw is refused; set firewall: off to disable them",
     ),
-    ...unless('timezone', "the hosts' time zone is set to UTC; set timezone to keep another"),
-    "chrony replaces the hosts' time service",
-    ...unless('chrony.servers', 'the time comes from a public pool; set chrony.servers to use your own'),
   ];
 }
 

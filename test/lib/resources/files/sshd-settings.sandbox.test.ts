@@ -112,7 +112,7 @@ it('does not move a global line that is already below a Match', async () => {
   expect(await host.get(main)).toBe(text);
 
   expect(await host.finalFaults(line(main, { line: 'PasswordAuthentication no', before: /^Match / }))).toEqual([]);
-  expect(await host.sh(sh`sshd -T`)).toContain('passwordauthentication no');
+  expect(await host.sh(sh`sshd -T`)).toMatch(/^PasswordAuthentication no$/im);
 });
 
 it('keeps a secret out of the output and the arguments of sshd', async () => {

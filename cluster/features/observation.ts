@@ -1,8 +1,9 @@
 // Reads from a host's files who made it a node, and as what. It needs no API server.
 
 import { staticPodManifestPath } from '../../kube/control-plane/static-pod.ts';
+import { hasJoined } from '../../kube/drift/node-state.ts';
 import { etcdUnit, memberMarker } from '../../kube/etcd/external/paths.ts';
-import { parseReport } from '../../kube/host/report.ts';
+import { parseReport, reports } from '../../kube/host/report.ts';
 import { changeMarker, controlPlaneManifests, criSocket, kubeletConf, managedMarker } from '../../kube/paths.ts';
 import { parseUnfinished, printUnfinished } from '../../kube/unfinished.ts';
 import { type Probe, sh } from '../../lib/index.ts';
@@ -29,6 +30,8 @@ export interface Observation {
   readonly foreign: string | undefined;
   /** Undefined if the host is new, foreign, or in the middle of an init or a reset. */
   readonly node: JoinedNode | undefined;
+  /** Set on a node that has lost its kubelet.conf, which `site` restores. `node` is undefined until then. */
+  readonly hasLostKubeconfig?: true;
   /** The member of external etcd that has its data on this host. */
   readonly member: 'foreign' | { readonly address: string | undefined } | undefined;
 }
@@ -67,6 +70,7 @@ export function observationProbe(etcdDataDir: string): Probe<Observation> {
       'observation',
       sh`for path in ${paths}; do [ ! -e "$path" ] || echo "path $path"; done
 ${printUnfinished}
+[ -e ${kubeletConf} ] || ! ${hasJoined} || echo 'lost-kubeconfig yes'
 [ ! -e ${changeMarker} ] || echo "change $(cat ${changeMarker})"
 echo 'begin line'; grep -shE -e ${searchedWords} ${searchedFiles}; echo end
 ${printKubeletCertificate}
@@ -86,6 +90,7 @@ exit 0`,
         change: report('change')[0],
         foreign,
         node: isJoined ? { name: readNodeName(report('cert').join('\n')), ...describeNode(found) } : undefined,
+        ...(reports(report, 'lost-kubeconfig') && { hasLostKubeconfig: true }),
         member: found.paths.has(etcdData) ? describeMember(found) : undefined,
       };
     },

@@ -50,8 +50,8 @@ export function decideVars(observed: readonly HostObservation[], isUpgrade: bool
 
 function toState(observation: Observation | undefined): HostState {
   if (observation === undefined) return 'unreachable';
-  const { node, member, foreign } = observation;
-  return (node ?? member ?? foreign) === undefined ? 'new' : 'member';
+  const { node, hasLostKubeconfig, member, foreign } = observation;
+  return (node ?? hasLostKubeconfig ?? member ?? foreign) === undefined ? 'new' : 'member';
 }
 
 /** The probes share one round trip, and the guard's checks get the same observation. */

@@ -50,7 +50,9 @@ export function decideVars(observed: readonly HostObservation[], isUpgrade: bool
 
 function toState(observation: Observation | undefined): HostState {
   if (observation === undefined) return 'unreachable';
-  const { node, hasLostKubeconfig, member, foreign } = observation;
+  const { unfinished, node, hasLostKubeconfig, member, foreign } = observation;
+  // The data of a stacked member has no marker, and exists before the init has finished.
+  if (unfinished.includes('init') && member === 'foreign') return 'new';
   return (node ?? hasLostKubeconfig ?? member ?? foreign) === undefined ? 'new' : 'member';
 }
 

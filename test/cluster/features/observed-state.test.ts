@@ -33,3 +33,13 @@ const withoutKubeletConf: Files = {
 test('a node that has lost its kubelet.conf keeps what it has, also without data of etcd', async () => {
   expect(await decide(withoutKubeletConf)).toEqual({ encryption: undefined, encapsulation: undefined });
 });
+
+test('a node whose init has failed is new, although its stacked etcd has data', async () => {
+  const files = {
+    ...withoutKubeletConf,
+    'etc/kubernetes/kubelet.conf': '',
+    'etc/kubernetes/konverge/init.unfinished': '',
+    'var/lib/etcd/member/wal/0.wal': '',
+  };
+  expect(await decide(files)).toEqual({ encryption: true, encapsulation: 'vxlan' });
+});

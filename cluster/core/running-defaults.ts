@@ -18,8 +18,6 @@ export interface ObservedHost<Fact> {
 export interface ObservedCluster<Fact> {
   /** Every host of the cluster, including leaving ones, regardless of `--limit`. */
   readonly hosts: readonly ObservedHost<Fact>[];
-  /** Whether the command is `upgrade`, which restarts every component anyway. */
-  readonly isUpgrade: boolean;
 }
 
 /** Returns the values of the vars that a host has left unset, or undefined to leave them so. */

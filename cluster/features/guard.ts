@@ -18,7 +18,7 @@ import type { ClusterVars } from '../vars.ts';
 import { observeEtcd } from './etcd.ts';
 import { networkingGuard } from './kubeadm/networking-guard.ts';
 import { type JoinedNode, type Observation, observationProbe } from './observation.ts';
-import { clusterDefaults, upgradeDefaults } from './running-defaults.ts';
+import { clusterDefaults } from './running-defaults.ts';
 import { plainSecretsGuard } from './security/encryption-default.ts';
 
 const isExternalMember = (host: ClusterHost): boolean => usesExternalEtcd(host) && isEtcdMember(host);
@@ -183,10 +183,7 @@ const inventoryGuard = (command: CommandClass, ...checks: readonly Check[]): Gua
 export const clusterGuard: Guard<ClusterVars> = allOf(inventoryGuard('configuration', checkNoChange), networkingGuard);
 
 /** `clusterGuard` for `upgrade`. It also refuses Secrets in plain text, unless `security.encryption` is false. */
-export const upgradeGuard: Guard<ClusterVars> = {
-  ...allOf(clusterGuard, plainSecretsGuard),
-  defaults: upgradeDefaults,
-};
+export const upgradeGuard: Guard<ClusterVars> = allOf(clusterGuard, plainSecretsGuard);
 
 /** `clusterGuard` for the renewal of certificates, which an unfinished restore may need. */
 export const renewalGuard: Guard<ClusterVars> = inventoryGuard('renew', checkNoChange);

@@ -32,13 +32,13 @@ export interface HostObservation {
 }
 
 /** Decides every unset var whose default depends on the running cluster. */
-export function decideVars(observed: readonly HostObservation[], isUpgrade: boolean): DecidedVars<ClusterVars> {
+export function decideVars(observed: readonly HostObservation[]): DecidedVars<ClusterVars> {
   const decided = new Map<string, readonly VarsPatch<ClusterVars>[]>();
   for (const entry of runningDefaults) {
     const hosts = observed.map(
       ({ host, state, facts }): ObservedHost<unknown> => ({ host, state, fact: facts.get(entry) }),
     );
-    const decision = entry.decide({ hosts, isUpgrade });
+    const decision = entry.decide({ hosts });
     for (const observedHost of hosts) {
       const { name } = observedHost.host;
       const patch = decision(observedHost);
@@ -71,16 +71,11 @@ async function observeHost(host: ClusterHost, read: GuardContext<ClusterVars>['r
 
 const asNewHost = (host: ClusterHost): HostObservation => ({ host, state: 'new', facts: new Map() });
 
-const createDefaults = (isUpgrade: boolean): HostDefaults<ClusterVars> => ({
-  assume: (hosts) => decideVars(hosts.filter(isClusterHost).map(asNewHost), isUpgrade),
+/** The `defaults` of every cluster guard: an unset var is the safe value for a new cluster, and what a running one has. */
+export const clusterDefaults: HostDefaults<ClusterVars> = {
+  assume: (hosts) => decideVars(hosts.filter(isClusterHost).map(asNewHost)),
   async observe({ hosts, read }) {
     const observed = await Promise.all(hosts.filter(isClusterHost).map((host) => observeHost(host, read)));
-    return decideVars(observed, isUpgrade);
+    return decideVars(observed);
   },
-});
-
-/** The `defaults` of every cluster guard: an unset var is the safe value for a new cluster, and what a running one has. */
-export const clusterDefaults: HostDefaults<ClusterVars> = createDefaults(false);
-
-/** `clusterDefaults` for `upgrade`. */
-export const upgradeDefaults: HostDefaults<ClusterVars> = createDefaults(true);
+};

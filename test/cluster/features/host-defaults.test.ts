@@ -28,7 +28,7 @@ function decide<Fact>(
     state: other[0],
     fact: other[1],
   }));
-  return entry.decide({ hosts: [...rest, own], isUpgrade: false })(own);
+  return entry.decide({ hosts: [...rest, own] })(own);
 }
 
 describe('an unset firewall and selinux', () => {

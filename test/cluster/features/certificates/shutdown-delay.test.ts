@@ -15,7 +15,7 @@ function decide(given: object, ...manifests: readonly (string | undefined)[]): r
     const state: HostState = manifest === undefined ? 'new' : 'member';
     return { host, state, fact: shutdownDelayDefault.probe(host)?.parse(Buffer.from(manifest ?? '')) };
   });
-  const decision = shutdownDelayDefault.decide({ hosts, isUpgrade: false });
+  const decision = shutdownDelayDefault.decide({ hosts });
   return hosts.map((host) => decision(host) !== undefined);
 }
 

@@ -21,7 +21,7 @@ test.each<[string, object, HostState, string, boolean]>([
   const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
   const observed = { host, state, fact: hubbleRenewalDefault.probe(host)?.parse(Buffer.from(output)) };
 
-  const patch = hubbleRenewalDefault.decide({ hosts: [observed], isUpgrade: false })(observed);
+  const patch = hubbleRenewalDefault.decide({ hosts: [observed] })(observed);
 
   expect(JSON.stringify(patch ?? {}).includes('cronJob')).toBe(expected);
 });

@@ -22,7 +22,7 @@ const input = kubePackagesVars.extend({
 type GivenVars = Omit<z.output<typeof input>, keyof typeof catalogueKeys>;
 type Packages = z.output<typeof kubePackagesVars> & ToolVars;
 
-interface ParsedVars extends Packages {
+export interface ParsedVars extends Packages {
   /** Set if the caller has chosen no version. */
   readonly defaults?: { readonly given: GivenVars; readonly catalogue: SourceVars };
 }

@@ -108,6 +108,7 @@ describe('in a sandbox', () => {
       'file /etc/containerd/config.toml',
       'unit containerd.service',
       'service containerd.service',
+      'unit containerd.service.d/konverge-order.conf',
     ]);
     expect(await host.get('/usr/local/bin/ctr')).toContain('cri');
     expect(await host.get('/usr/local/bin/containerd-stress')).toBeUndefined();

@@ -21,7 +21,7 @@ import { changed, ssh } from '../../e2e/site.ts';
 import { bundle, hosts, ipv6Address, kubernetes } from '../../lab/layout.ts';
 import { overrides } from '../../lab/overrides.ts';
 import { createProject, editHosts, install, setVars } from '../../lab/quick-start.ts';
-import { dualStackVars, hostsOf, type Shape } from '../../lab/shape.ts';
+import { addressIn, dualStackVars, hostsOf, type Shape } from '../../lab/shape.ts';
 import { setUpstreamReachable } from '../air-gap.ts';
 import { bundleFolder, home, packCheckout, packRelease, useOnlyBundle, writeBundle } from '../earlier-release.ts';
 import { type Cluster, inProject } from './cluster.ts';
@@ -197,7 +197,7 @@ const joinWorker = (earlier: EarlierProject): Step => ({
   title: 'a node joins',
   state: { shape: grown },
   run(cluster) {
-    const entry = `${joining}: { address: '${hosts[joining].address}', ssh },`;
+    const entry = `${joining}: { address: '${addressIn(grown, joining)}', ssh },`;
     editHosts(project, (text) => text.replace(/^ {4}xn04: .*$/m, `$&\n    ${entry}`));
     editHosts(project, (text) => text.replace("workers: ['xn04'", `$&, '${joining}'`));
     expectKept(cluster, earlier, () => cluster.run('site'));

@@ -17,9 +17,16 @@ const undoVersion =
 /** Each returns the vars as they were before a default changed, or undefined if they do not have that default. */
 const undoSteps: readonly ((vars: Vars) => Vars | undefined)[] = [
   (vars) => {
-    const { buildkit } = vars;
-    if (!isPlainMap(buildkit)) return undefined;
-    return { firewall: 'off', selinux: 'permissive', ...vars, buildkit: { enabled: false, ...buildkit } };
+    const { buildkit, backup } = vars;
+    if (!isPlainMap(buildkit) || !isPlainMap(backup)) return undefined;
+    const sections = { buildkit: { enabled: false, ...buildkit }, backup: { recipients: [], ...backup } };
+    return { firewall: 'off', selinux: 'permissive', ...vars, ...sections };
+  },
+  (vars) => {
+    const section = vars['backup'];
+    if (!isPlainMap(section)) return undefined;
+    const { schedule, ...backup } = section;
+    return schedule === '01:30' ? { ...vars, backup } : undefined;
   },
   (vars) =>
     isSameData(vars['kernelModules'], ['overlay', 'br_netfilter', 'nf_conntrack'])

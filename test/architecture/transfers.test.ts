@@ -24,6 +24,7 @@ const usesPolicy = /(?:^|[ (`])(?:retry(?:_sources)? [a-z]|tool [ $])/m;
 const exceptions: Readonly<Record<string, string>> = {
   'commands/bundle/debian.ts': 'apt reads only the files of the bundle',
   'kube/api/request.sh': 'requests to the API server',
+  'kube/host/extra-modules.ts': 'an optional query with a time limit; a failure refuses nothing',
   'lib/resources/compose/podman.sh': 'Podman retries a pull',
   'lib/resources/fetch-url.ts': 'defines the functions that others retry',
   'lib/resources/files/source-receipt.ts': 'a comparison with a time limit; a failure leads to a download',
@@ -34,7 +35,6 @@ const exceptions: Readonly<Record<string, string>> = {
   'lib/resources/packages/offered-version.ts': 'a preflight query; a failure gives a note',
   'lib/resources/packages/repo-conflicts.ts': 'apt reads only its list of sources',
   'roles/package-repos/unreadable-repos.ts': 'a query with short time limits; a failure gives a note',
-  'roles/preflight/install-probe.ts': 'an optional query with a time limit; a failure refuses nothing',
 };
 
 test('every file that downloads something uses the retry policy', () => {

@@ -164,8 +164,6 @@ test('a replaced program is shown with both versions', async () => {
 });
 
 describe('buildkit', () => {
-  const securityNote = expect.stringContaining('lacks the security fixes of 0.35.2');
-
   const proxy = { http: 'http://proxy.example:3128', https: 'http://proxy.example:3128', except: ['localhost'] };
 
   test("translates containerd's registries", async () => {

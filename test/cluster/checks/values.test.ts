@@ -11,9 +11,7 @@ const expand = (text: string, prefix = ''): readonly string[] =>
 describe.each(Object.entries(componentCases))('kubeadm.%s', (name, cases) => {
   test.each(cases)('%s: %j', (settings, verdict = '', version = '1.34.3') => {
     const all = `versions: { kubernetes: ${version} }, kubeadm: { ${name}: { ${settings} } }`;
-    // See the catalogue for the default Calico of 1.37.
-    const ofVersion = version.startsWith('1.37.') ? ['note versions.calico'] : [];
-    expect(verdicts({ all })).toEqual([...ofVersion, ...expand(verdict, `kubeadm.${name}.`)]);
+    expect(verdicts({ all })).toEqual(expand(verdict, `kubeadm.${name}.`));
   });
 });
 

@@ -14,9 +14,9 @@ async function decide(files: Files) {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.36.4' } });
   const hosts = [{ ...host('cp1', '192.0.2.9', 'controlPlane'), vars }];
   const withAbsolutePaths = (out: Buffer): Buffer => Buffer.from(out.toString().replaceAll(/^path /gm, 'path /'));
-  const read: GuardContext<ClusterVars>['read'] = async (_, { script, parse }) =>
-    ['observation', 'encryption-state'].includes(findProbeName(script) ?? '')
-      ? probeFileTree({ script, parse: (out) => parse(withAbsolutePaths(out)) }, files)
+  const read: GuardContext<ClusterVars>['read'] = async (_, probe) =>
+    ['observation', 'encryption-state'].includes(findProbeName(probe.script) ?? '')
+      ? probeFileTree({ script: probe.script, parse: (out) => probe.parse(withAbsolutePaths(out)) }, files)
       : undefined;
   const [decided] = withDecidedVars(hosts, await clusterDefaults.observe({ hosts, read }));
   return { encryption: decided?.vars.security?.encryption, encapsulation: decided?.vars.calico.encapsulation };

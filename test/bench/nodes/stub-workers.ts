@@ -3,6 +3,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileExistsProbe } from '../../../kube/api/record.ts';
+import { kubeletConf } from '../../../kube/paths.ts';
 import type { Session } from '../../../lib/connection/index.ts';
 import type { CommandResult } from '../../../lib/resources/contract.ts';
 import { type Script, sh } from '../../../lib/script/sh.ts';
@@ -55,6 +57,7 @@ export const createWorkerSession = (host: string, shell: Session): Session => ({
     }
     return scripts.map(({ text }, i) => {
       if (i === 0 && options?.repeatable !== true) return toResult();
+      if (text === fileExistsProbe(kubeletConf).script.text) return toResult('yes\n');
       return toResult(text.includes('dpkg-query') ? packageOutput : answer(host, text));
     });
   },

@@ -27,6 +27,7 @@ export interface Arguments {
   readonly recipients: readonly string[];
   readonly in: string | undefined;
   readonly key: string | undefined;
+  readonly replace: boolean;
 }
 
 export const secretsFlags = {
@@ -50,6 +51,7 @@ export const secretsFlags = {
     example: '--key token',
     about: `path of the var: keepalived.authPass, 'users.0."a.b"'`,
   },
+  replace: { type: 'boolean', about: 'replace the value that the file has at PATH' },
 } as const satisfies FlagSpecs;
 
 type Flag = keyof typeof secretsFlags;
@@ -68,7 +70,13 @@ export function parseSubcommand(args: readonly string[], accepted: readonly Flag
   const [path, ...extra] = positionals;
   refuseArguments(extra, fix);
   const recipients = (values.recipient ?? []).flatMap((list) => list.split(',')).map((recipient) => recipient.trim());
-  return { path, recipients: recipients.filter(Boolean), in: values.in, key: values.key };
+  return {
+    path,
+    recipients: recipients.filter(Boolean),
+    in: values.in,
+    key: values.key,
+    replace: values.replace === true,
+  };
 }
 
 function parseStrictly(args: readonly string[], fix: string) {

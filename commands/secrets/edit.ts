@@ -10,7 +10,7 @@ import { parseVarsText } from '../../lib/secrets/vars-text.ts';
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 import { refuseLinkToOtherReaders } from './list-checks.ts';
-import { describeNewReaders, findReaders } from './readers.ts';
+import { describeNewReaders, findFormerReaders, findReaders } from './readers.ts';
 
 /** Opens an encrypted file in the user's editor, and saves the result only if it is valid YAML. */
 export async function edit(args: readonly string[], context: SecretsContext): Promise<string> {
@@ -21,7 +21,7 @@ export async function edit(args: readonly string[], context: SecretsContext): Pr
   const readers = await findReaders(requested, context, file);
   refuseLinkToOtherReaders(file, readers.list, context);
   const before = await decryptFile(file, context);
-  const added = await describeNewReaders(readFileSync(file), readers, context.env);
+  const added = describeNewReaders(await findFormerReaders(readFileSync(file), context), readers);
 
   const after = await withPrivateDirectory((folder, signal) => {
     const draft = join(folder, basename(file).replace(/\.age$/, ''));

@@ -2,6 +2,7 @@ import { formatHelp } from '../../lib/cli/help.ts';
 import { secretsFlags } from './arguments.ts';
 
 const recipientOptions = { Options: { recipient: secretsFlags.recipient } };
+const valueFlags = { recipient: secretsFlags.recipient, in: secretsFlags.in, key: secretsFlags.key };
 
 export const formatOverview = (program: string): string =>
   formatHelp({
@@ -14,8 +15,8 @@ export const formatOverview = (program: string): string =>
   encrypt --in FILE --key PATH
                            prompt for a value and write it to a vars file
   encrypt FILE             replace a whole vars file with FILE.age
-  generate --in FILE --key PATH
-                           write a random value to a vars file, unless it has one
+  generate --in FILE --key PATH [--replace]
+                           write a random value to a vars file
   ca --in FILE --key PATH  write a new CA for certificates to a vars file
   edit FILE                edit an encrypted file in $EDITOR
   rekey [FOLDER]           re-encrypt a folder for the current recipients
@@ -54,7 +55,7 @@ file can decrypt.`,
 A single input line loses its trailing newline; multi-line input is kept as is.
 The value is printed as YAML. With --in and --key it is written to the vars file
 instead, whose comments and formatting are preserved.`,
-      options: { Options: secretsFlags },
+      options: { Options: valueFlags },
       notes: `Examples
   ${program} encrypt
   ${program} encrypt --in group_vars/control-plane.yaml --key keepalived.authPass
@@ -63,9 +64,9 @@ instead, whose comments and formatting are preserved.`,
     }),
   generate: (program) =>
     formatHelp({
-      usage: `${program} generate --in FILE --key PATH [-r age1…]`,
+      usage: `${program} generate --in FILE --key PATH [--replace] [-r age1…]`,
       description: `Write an encrypted value of 32 random letters and digits to a vars file, without
-printing it. A value that the file already has at PATH is kept.`,
+printing it. Without --replace, a value that the file has at PATH is kept.`,
       options: { Options: secretsFlags },
       notes: `Example\n  ${program} generate --in group_vars/all.yaml --key database.password`,
     }),
@@ -75,7 +76,7 @@ printing it. A value that the file already has at PATH is kept.`,
       description: `Create a certificate authority that is valid for ten years. Its certificate is
 written to PATH.certificate, and its encrypted key to PATH.key. A CA that the file
 already has at PATH is kept. See docs/reference/tls-certificates.md.`,
-      options: { Options: secretsFlags },
+      options: { Options: valueFlags },
       notes: `Example\n  ${program} ca --in group_vars/all.yaml --key ca`,
     }),
   edit: (program) =>

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { formatCount } from '../../lib/core/count.ts';
 import { inspectReaders, type KnownReaders } from '../../lib/secrets/age.ts';
-import { type Environment, findIdentities } from '../../lib/secrets/identity.ts';
+import { findIdentities } from '../../lib/secrets/identity.ts';
 import { findRecipients } from '../../lib/secrets/recipients.ts';
 import { displayPath, recipientsFile, recipientsFileOf } from '../../lib/secrets/recipients-location.ts';
 import type { SecretsContext } from './arguments.ts';
@@ -37,19 +37,23 @@ export async function findReaders(
   return { keys, list, description: `${count} in ${displayPath(list)}` };
 }
 
+export const findFormerReaders = (ciphertext: Buffer, { env }: SecretsContext): Promise<KnownReaders> =>
+  inspectReaders(ciphertext, findIdentities(env));
+
 /** Says whom encrypting again adds. Returns undefined if that is certainly nobody. */
-export async function describeNewReaders(
-  ciphertext: Buffer,
-  { keys, list }: Readers,
-  env: Environment,
-): Promise<string | undefined> {
-  const former = await inspectReaders(ciphertext, findIdentities(env));
+export function describeNewReaders(former: KnownReaders, { keys, list }: Readers): string | undefined {
   const added = describeAdded(former, keys);
   if (list === undefined || added === undefined || former.own.some((key) => keys.includes(key))) return added;
 
   // That is intended in a handover, and a mistake for data that was encrypted with --recipient.
   const advice = `if it is not meant for these readers, restore the file before you commit, and put a ${recipientsFile} beside it`;
   return `${added}\nYour key that decrypted it is not in ${displayPath(list)}; ${advice}.`;
+}
+
+/** age does not name the readers of a ciphertext, so a key that has taken the place of another one cannot be noticed. */
+export function removesReaders({ count, own }: KnownReaders, { keys }: Readers): 'yes' | 'no' | 'unknown' {
+  if (count > keys.length || own.some((key) => !keys.includes(key))) return 'yes';
+  return count > own.length ? 'unknown' : 'no';
 }
 
 function describeAdded({ count, own }: KnownReaders, keys: readonly string[]): string | undefined {

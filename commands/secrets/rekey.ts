@@ -4,7 +4,7 @@ import { formatCount } from '../../lib/core/count.ts';
 import { badInput } from '../../lib/core/errors.ts';
 import { groupBy } from '../../lib/core/objects.ts';
 import { composedSecret, reveal, type Secret } from '../../lib/core/secret.ts';
-import { encrypt, isAgeFile } from '../../lib/secrets/age.ts';
+import { encrypt, isAgeFile, type KnownReaders } from '../../lib/secrets/age.ts';
 import { createDecryptor, type DecryptResult } from '../../lib/secrets/decryptor.ts';
 import { listKeys } from '../../lib/secrets/recipients.ts';
 import { displayPath, recipientsFile } from '../../lib/secrets/recipients-location.ts';
@@ -12,7 +12,7 @@ import { findAgeValues, replaceAgeValues } from '../../lib/secrets/vars-text.ts'
 import { writeFileAtomically } from '../../lib/secrets/write-file.ts';
 import { decodeVarsFile, parseSubcommand, readFileArgument, type SecretsContext } from './arguments.ts';
 import { reportLeftOut } from './left-out.ts';
-import { describeNewReaders, findReaders, type Readers } from './readers.ts';
+import { describeNewReaders, findFormerReaders, findReaders, type Readers, removesReaders } from './readers.ts';
 import { isEncrypted, search } from './search.ts';
 
 interface RekeyedFile {
@@ -23,6 +23,7 @@ interface RekeyedFile {
   readonly readers: Readers;
   /** The distinct results of `describeNewReaders`. */
   readonly added: readonly string[];
+  readonly removals: readonly ReturnType<typeof removesReaders>[];
 }
 
 /** Re-encrypts all values and files in a directory or a file, each for its recipients. Writes nothing if one of them fails. */
@@ -43,8 +44,7 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
   const additions = updates.flatMap(({ file, added }) => added.map((text) => ({ name: displayPath(file), text })));
   for (const [text, group] of groupBy(additions, (addition) => addition.text))
     context.log(`${group.map(({ name }) => name).join(', ')}: ${text}`);
-  if (updates.length > 0)
-    context.log('Removed recipients can still decrypt older versions in the history, so rotate those secrets too.');
+  warnOfHistory(updates, context);
   reportLeftOut(
     updates.map(({ file }) => file),
     folders,
@@ -53,6 +53,13 @@ export async function rekey(args: readonly string[], context: SecretsContext): P
 
   if (updates.length === 0) return `nothing in ${folders.map(displayPath).join(' or ')} is encrypted\n`;
   return [...groupBy(updates, ({ readers }) => readers.description).values()].map(formatUpdates).join('');
+}
+
+function warnOfHistory(updates: readonly RekeyedFile[], context: SecretsContext): void {
+  const removals = updates.flatMap((update) => update.removals);
+  const risk = 'can still decrypt older versions in the history, so rotate those secrets too';
+  if (removals.includes('yes')) context.log(`Removed recipients ${risk}.`);
+  else if (removals.includes('unknown')) context.log(`If you have removed a recipient, it ${risk}.`);
 }
 
 /** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
@@ -103,11 +110,10 @@ async function rekeyFile(
 
   const readers = await findReaders(requested, context, file);
   const decrypt = createDecryptor(context.env);
-  const added = new Set<string>();
+  const formerReaders: KnownReaders[] = [];
   const open = async (ciphertext: Buffer, kind: 'value' | 'file', at: string): Promise<Secret<string>> => {
     const plain = requirePlainText(await decrypt(ciphertext, kind, file), at);
-    const addition = await describeNewReaders(ciphertext, readers, context.env);
-    if (addition !== undefined) added.add(addition);
+    formerReaders.push(await findFormerReaders(ciphertext, context));
     return plain;
   };
 
@@ -120,7 +126,8 @@ async function rekeyFile(
   }
   const after = replaceAgeValues(before, values, armored);
 
-  const result = { file, readers, added: [...added] };
+  const added = [...new Set(formerReaders.flatMap((former) => describeNewReaders(former, readers) ?? []))];
+  const result = { file, readers, added, removals: formerReaders.map((former) => removesReaders(former, readers)) };
   if (isWhole) return { ...result, content: await encrypt(composedSecret(after), readers.keys), values: 1 };
   return values.length === 0 ? undefined : { ...result, content: after, values: values.length };
 }

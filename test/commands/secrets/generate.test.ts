@@ -6,7 +6,8 @@ const file = 'group_vars/all.yaml';
 
 function projectWith(text, files = {}) {
   const project = createProject({ files: { [file]: text, ...files } });
-  const generate = (key = 'db.password') => project.run('generate', '--in', project.at(file), '--key', key);
+  const generate = (key = 'db.password', ...flags) =>
+    project.run('generate', '--in', project.at(file), '--key', key, ...flags);
   const values = () => findAgeValues(project.read(file), file).map(({ armored }) => armored);
   return { ...project, generate, values };
 }
@@ -47,6 +48,22 @@ test.each([
 
   expect(await generate(key)).toContain('already has a value');
   expect(read(file)).toBe(text);
+});
+
+test('--replace changes only that value, and refuses a key that has none', async () => {
+  const { generate, values, read } = projectWith('# top\n');
+  await generate('a');
+  await generate('b');
+  const [a, b] = values();
+
+  expect(await generate('a', '--replace')).toContain('a is replaced');
+  expect(await decryptText(values()[0])).toMatch(/^[A-Za-z0-9]{32}$/);
+  expect(await decryptText(values()[0])).not.toBe(await decryptText(a));
+  expect(values()[1]).toBe(b);
+
+  const before = read(file);
+  expect(await captureBadInput(generate('c', '--replace'))).toContain('c has no value to replace');
+  expect(read(file)).toBe(before);
 });
 
 test('encrypts for the nearest list of readers only', async () => {

@@ -211,7 +211,7 @@ describe('readers', () => {
       await run('rekey', '-r', [mine, ...others].map(({ recipient }) => recipient).join());
       return messages
         .splice(0)
-        .slice(0, -1)
+        .filter((message) => !message.includes('history'))
         .join()
         .replace(/^.*all\.yaml: /, '');
     };
@@ -223,4 +223,19 @@ describe('readers', () => {
     );
     expect(await report()).toBe('');
   });
+});
+
+test('rekey warns of the history only if a recipient may have been removed', async () => {
+  const { at, run, messages } = createProject({ files: { 'group_vars/all.yaml': '' } });
+  await run('generate', '--in', at('group_vars/all.yaml'), '--key', 'a');
+  const warningFor = async (...readers) => {
+    writeFileSync(at('.age-recipients'), readers.map(({ recipient }) => recipient).join('\n'));
+    const start = messages.length;
+    await run('rekey');
+    return messages.slice(start).find((message) => message.includes('history'));
+  };
+
+  expect(await warningFor(mine, other)).toBeUndefined();
+  expect(await warningFor(mine, await createTestIdentity())).toMatch(/^If you have removed a recipient/);
+  expect(await warningFor(mine)).toMatch(/^Removed recipients/);
 });

@@ -31,7 +31,19 @@ export function requireCluster({ hosts, groups }: Pick<Inventory, 'hosts' | 'gro
   throw badInput(`the built-in ${name} is for a Kubernetes cluster, and this inventory has none`, { fix });
 }
 
-/** What lib/ is told about Kubernetes, Kubespray and Ansible's steps. */
+/** The applications, by the prefix of the types of their subjects. */
+const applications: Readonly<Record<string, () => Promise<unknown>>> = {
+  acme: () => import('../applications/certificates/index.ts'),
+  mysql: () => import('../applications/mysql/index.ts'),
+  postgres: () => import('../applications/postgres/index.ts'),
+};
+
+async function loadSubjectTypes(types: readonly string[]): Promise<void> {
+  for (const [prefix, load] of Object.entries(applications))
+    if (types.some((type) => type.startsWith(prefix))) await load();
+}
+
+/** What lib/ is told about Kubernetes, Kubespray, Ansible's steps and the applications. */
 export const kubernetesHooks: Required<Hooks> = {
   conventions: { addDynamicGroups, describeSettings, isSetting, listGroupAliases, separateGroups },
   checkInventory: requireCluster,
@@ -50,4 +62,5 @@ export const kubernetesHooks: Required<Hooks> = {
     'sysctl-kept',
   ],
   gatherAnsibleFacts: async (job) => (await import('../lib/ansible/steps/facts.ts')).gatherFacts(job),
+  loadSubjectTypes,
 };

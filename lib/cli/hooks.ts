@@ -1,6 +1,7 @@
 import { type InventoryConventions, noConventions } from '../ansible/conventions.ts';
 import type { FactsJob } from '../engine/invocation.ts';
 import type { FixFinder } from '../engine/results.ts';
+import type { RecordOptions } from '../engine/undeclared/host-record.ts';
 import type { FactsGatherer, HostView, Inventory } from '../inventory/types.ts';
 
 /** What a program adds to the task library, which knows nothing of Kubernetes. */
@@ -17,6 +18,7 @@ export interface Hooks {
   readonly driftNoteIds?: readonly string[];
   /** For the vars of an Ansible inventory that need facts. Its code is loaded only then. */
   readonly gatherAnsibleFacts?: (job: FactsJob) => ReturnType<FactsGatherer>;
+  readonly loadSubjectTypes?: NonNullable<RecordOptions['loadSubjectTypes']>;
 }
 
 export const noHooks: Hooks = { conventions: noConventions };

@@ -16,6 +16,7 @@ import type { Undeclared } from '../report/events.ts';
 import { keepDamagedRecord, recordsProbe, writeRecord } from '../resources/records/store.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import type { Flags } from './flags.ts';
+import type { Hooks } from './hooks.ts';
 import { isPackaged } from './program.ts';
 
 interface RecordedRun {
@@ -25,6 +26,7 @@ interface RecordedRun {
   readonly inventory: readonly { readonly name: string }[];
   readonly flags: Flags;
   readonly selection: SelectionFlags;
+  readonly hooks: Hooks;
 }
 
 export interface PlaybookRecords {
@@ -53,6 +55,7 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
   const tracker = createDeclarationTracker({
     ...describeOwner(run, settings.identity.id, settings.identity.folder),
     hasDerivedId: settings.identity.isDerived,
+    loadSubjectTypes: run.hooks.loadSubjectTypes,
     check: run.flags.check,
     emit,
     read: (host) => probe.parse(outputs.get(host) ?? Buffer.alloc(0)),

@@ -61,6 +61,10 @@ const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 const isOwnFile = (path: string): boolean =>
   ['lib/', 'kube/', 'applications/'].some((directory) => path.startsWith(packageRoot + directory));
 
+/** The bundle is one file, so only the `dir` of a built-in role tells where its source is. */
+export const isInApplications = (dir: string | undefined): boolean =>
+  dir?.startsWith(`${packageRoot}applications/`) === true;
+
 const builtInDirectories = ['dist/', 'applications/', 'roles/', 'kube/', 'cluster/', 'commands/'];
 
 /** Whether a built-in role or command has called `fn`. It formats no stack trace, which would load source maps. */

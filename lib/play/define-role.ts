@@ -1,6 +1,6 @@
 import { type ZodType, z } from 'zod';
 import { badInput, type Diagnostic, type ErrorLocation, type KonvergeError, refused } from '../core/errors.ts';
-import { isCalledByBuiltIn } from '../core/stack.ts';
+import { isCalledByBuiltIn, isInApplications } from '../core/stack.ts';
 import type { LocatedProblem } from '../inventory/problems.ts';
 import { schemaProblems } from '../inventory/schema-problems.ts';
 import { toVarTree } from '../inventory/tree.ts';
@@ -74,9 +74,18 @@ export function defineRole<S extends ZodType, F extends OsFamily>(
   return Object.assign(() => role(undefined), { role: role.role });
 }
 
-/** A built-in role ensures many resources only while the host needs them, and keeps a record of its own. */
-const recordedUnless = <V>(isBuiltIn: boolean, prepareStep: Step<V>['prepare']): Step<V>['prepare'] =>
-  isBuiltIn ? asBuiltIn(withoutRecording(prepareStep)) : prepareStep;
+/**
+ * A built-in role ensures many resources only while the host needs them, and keeps a record of its own. That of an
+ * application is recorded like a user's role.
+ */
+function markOrigin<V>(
+  isBuiltIn: boolean,
+  dir: string | undefined,
+  prepareStep: Step<V>['prepare'],
+): Step<V>['prepare'] {
+  if (!isBuiltIn) return prepareStep;
+  return asBuiltIn(isInApplications(dir) ? prepareStep : withoutRecording(prepareStep));
+}
 
 function createRole<S extends ZodType, F extends OsFamily>(
   definition: RoleDefinition<S, F, string>,
@@ -89,7 +98,7 @@ function createRole<S extends ZodType, F extends OsFamily>(
         role: name,
         dir,
         ...(taskTags && { taskTags }),
-        prepare: recordedUnless<V>(isBuiltIn, (host, all, isSelected) =>
+        prepare: markOrigin<V>(isBuiltIn, dir, (host, all, isSelected) =>
           prepare(definition, select(host), host, all, isSelected),
         ),
       },
@@ -123,7 +132,7 @@ export function tasks<V = RegisteredVars, F extends OsFamily = OsFamily>(
     },
   });
   return createStep(
-    { role: name, dir: options.dir, prepare: recordedUnless<V>(isCalledByBuiltIn(tasks), prepareTasks) },
+    { role: name, dir: options.dir, prepare: markOrigin<V>(isCalledByBuiltIn(tasks), options.dir, prepareTasks) },
     options,
   );
 }

@@ -5,6 +5,7 @@ import { printableJson } from '../core/terminal.ts';
 import type { Undeclared } from './events.ts';
 import { formatHostList } from './host-names.ts';
 import { printable } from './printable.ts';
+import { wrapText } from './wrap.ts';
 
 /** Returns the name by which a project accepts the item, such as `user ada`. */
 export const undeclaredTitle = ({ kind, name }: Undeclared): string => `${kind} ${name}`;
@@ -14,10 +15,11 @@ export const formatUndeclaredCount = (items: readonly Undeclared[]): string =>
 
 /** Returns a line for the arguments of `ensure`. It is a comment, unless it is safe to use without a look. */
 export function formatRemovalLine(item: Undeclared): string {
-  const { removal, keepReason, caution } = item;
+  const { removal, manualRemoval, keepReason, caution } = item;
   const remarks = [...new Set([keepReason, caution])].filter(Boolean).join('; ');
   const comment = `// ${undeclaredTitle(item)}${remarks && ` (${remarks})`}`;
-  if (removal === undefined) return toOneLine(`${comment}: remove it by hand`);
+  if (removal === undefined)
+    return toOneLine(`${comment}: remove it ${manualRemoval === undefined ? 'by hand' : `with ${manualRemoval}`}`);
 
   // With a masked secret, the code would name something else.
   const isSafe = keepReason === undefined && printable(removal) === removal;
@@ -28,7 +30,7 @@ export function formatRemovalLine(item: Undeclared): string {
 const toOneLine = (text: string): string => printable(redact(text).replaceAll(/[\n\r\u2028\u2029]/g, ' '));
 
 /** Hosts with the same items share a list. The lines are code, and must not be wrapped. */
-export function formatUndeclared(items: readonly Undeclared[] = []): string {
+export function formatUndeclared(items: readonly Undeclared[] = [], columns = Number.POSITIVE_INFINITY): string {
   const [first] = items;
   if (first === undefined) return '';
   const byHost = [...groupBy(items, ({ host }) => host)];
@@ -38,12 +40,11 @@ export function formatUndeclared(items: readonly Undeclared[] = []): string {
       ([list, hosts]) =>
         `No longer declared by this playbook, but still on ${formatHostList(hosts.map(([host]) => host))}:\n${list}`,
     ),
-    'To remove an item, pass its line to ensure() in a role of only those hosts. If a service has read it, list it in reloadOn.',
-    ...(items.some(({ keepReason }) => keepReason)
-      ? ['A line that is a comment may do harm: read its reason first.']
-      : []),
-    `To keep it, add its name to konverge.accept in package.json, such as ${printableJson(JSON.stringify(redact(undeclaredTitle(first))))}.`,
-    "If old versions of a resource may stay, as with releases, declare it as acceptNotes(RESOURCE, 'undeclared').",
-    'If it has moved to another playbook, run that one.',
+    wrapText(formatAdvice(first), columns),
   ].join('\n');
+}
+
+function formatAdvice(example: Undeclared): string {
+  const name = printableJson(JSON.stringify(redact(undeclaredTitle(example))));
+  return `To remove an item, pass its line to ensure() on only those hosts. To keep it, add its name, such as ${name}, to konverge.accept in package.json.`;
 }

@@ -3,8 +3,8 @@ import { displayWidth } from './width.ts';
 
 /** A command is left as it is, so that it can be copied. */
 const commandField = /^ {2}command: /;
-/** The indentation of a line, with the label of a failure's field. */
-const indentation = /^(?: {2}(?:output|from|fix): +| +)/;
+/** The indentation of a line, with the label of a failure's field or the sign of a change. */
+const indentation = /^(?: {2}(?:output|from|fix): +| +(?:± )?)/;
 /** A word with the spaces before it. The hosts of `--limit` stay on its line. */
 const word = / *(?:--limit '\S+|[^ ]+)/g;
 

@@ -7,6 +7,7 @@ import { postgresVars } from './vars.ts';
 /** Installs and runs the distribution's PostgreSQL server, with these settings and access rules. */
 export const postgres = defineRole({
   name: 'postgres',
+  dir: import.meta.dirname,
   families: ['debian'],
   vars: postgresVars,
   async run(context, { settings, access, cluster: chosen }) {

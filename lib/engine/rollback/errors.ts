@@ -4,6 +4,7 @@ import { isUnreachable, KonvergeError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { earlierChanges } from '../../report/event-lines.ts';
 import { appendCause } from '../../report/failure.ts';
+import { withoutRestoredFiles } from '../../resources/services/service-apply.ts';
 
 /** The titles of resources. */
 export interface RollbackScope {
@@ -24,7 +25,8 @@ export function rolledBackError(error: KonvergeError, host: string, scope: Rollb
   const code = isUnreachable(error, host) ? 'CommandFailed' : error.code;
   const damage =
     failingCheck === undefined ? '' : `; a check that passed before the change still fails: ${failingCheck}`;
-  return withOutcome(error, `rolled back ${changes}${exception}${damage}`, { code });
+  const cause = new KonvergeError(code, withoutRestoredFiles(error.message), error.details);
+  return withOutcome(cause, `rolled back ${changes}${exception}${damage}`);
 }
 
 export const failedRollbackError = (error: KonvergeError, output: string): KonvergeError =>
@@ -40,15 +42,11 @@ export const unreachedError = (error: KonvergeError, deadlineSeconds: number | u
       : `the host rolls back by itself ${deadlineSeconds} s after the change`,
   );
 
-function withOutcome(
-  error: KonvergeError,
-  outcome: string,
-  { code = error.code, said }: { readonly code?: string; readonly said?: string } = {},
-): KonvergeError {
+function withOutcome(error: KonvergeError, outcome: string, { said }: { readonly said?: string } = {}): KonvergeError {
   // The first line is the headline.
   const [headline = '', ...rest] = error.message.split('\n');
   const message = [`${appendCause(headline, error.details)}; ${outcome}`, ...rest].join('\n');
-  return new KonvergeError(code, message, {
+  return new KonvergeError(error.code, message, {
     ...error.details,
     ...omitUndefined({ said }),
     touched: true,

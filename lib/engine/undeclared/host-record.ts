@@ -32,6 +32,8 @@ export interface RecordOptions {
   readonly isGone: (other: Owner) => boolean;
   /** Set if the project's id is only its name, which another project may have too. */
   readonly hasDerivedId?: boolean;
+  /** Loads the modules that define these types of subjects, which the project may no longer import. */
+  readonly loadSubjectTypes?: ((types: readonly string[]) => Promise<unknown>) | undefined;
   readonly check: boolean;
   readonly emit: Emit;
   /** Returns the records of all playbooks on a connected host, by name. */
@@ -122,6 +124,7 @@ export class HostRecord {
       .filter(({ type, name }) => !isAccepted(`${type} ${name}`, this.#owner.host));
     if (undeclared.length === 0) return noLeftovers;
 
+    await this.#options.loadSubjectTypes?.(undeclared.map(({ type }) => type));
     const others = this.#record.readOthers();
     const candidates = this.#withoutHidden(undeclared, others);
     const declared = [...this.declarations.listDeclared(), ...others.flatMap((other) => other.entries)];

@@ -48,18 +48,32 @@ export function describeLeftovers(
       ...(hasDerivedId && { keepReason: mayBeForeign }),
       ...adviseOn(entry, presence, declared),
     },
+    entry,
     found: presence.fault ?? findKeyFault(entry, absentKeys),
   }));
 
+  const safeToRemove = new Map(
+    described.flatMap(({ entry, item }) => (item.keepReason === undefined ? [[subjectKey(entry), item] as const] : [])),
+  );
+  const findAccount = (entry: Entry): Undeclared | undefined => {
+    const user = accountOf(entry);
+    return user === undefined ? undefined : safeToRemove.get(subjectKey(userSubject(user)));
+  };
+
   return {
-    undeclared: described.map(({ item }) => item),
-    faults: described.flatMap(({ item, found }) =>
+    undeclared: described.flatMap(({ entry, item }) => (findAccount(entry) === undefined ? item : [])),
+    faults: described.flatMap(({ entry, item, found }) =>
       // An entry without a removal is invalid.
       found === undefined || item.removal === undefined
         ? []
-        : { fault: { ...found, fix: describeFix(item) }, scope: { host, role: item.role } },
+        : { fault: { ...found, fix: describeFix(item, findAccount(entry)) }, scope: { host, role: item.role } },
     ),
   };
+}
+
+/** Returns the user whose removal also removes the entry. A key with a `path` stays in that file. */
+function accountOf({ type, removal, details: { user, path } = {} }: Entry): string | undefined {
+  return ['membership', 'key'].includes(type) && removal === undefined && path === undefined ? user : undefined;
 }
 
 /** The key of a user who is declared absent admits nobody, unless other users may share its file. */
@@ -71,8 +85,8 @@ function findKeyFault({ type, name, removal, details = {} }: Entry, absent: Read
   return fault('undeclared-key', { message: `the key ${name} is no longer declared, but has not been removed` });
 }
 
-function describeFix(item: Undeclared): string {
-  const remarks = [...new Set([item.keepReason, item.caution])].filter(Boolean).join('; ');
+function describeFix(item: Undeclared, { removal, keepReason, caution }: Undeclared = item): string {
+  const remarks = [...new Set([keepReason, caution])].filter(Boolean).join('; ');
   const name = printableJson(JSON.stringify(redact(undeclaredTitle(item))));
-  return `if your checkout is up to date, remove it with ${item.removal}${remarks && ` (${remarks})`}; to keep it, add ${name} to konverge.accept`;
+  return `if your checkout is up to date, remove it with ${removal}${remarks && ` (${remarks})`}; to keep it, add ${name} to konverge.accept`;
 }

@@ -15,6 +15,8 @@ interface SharedChange {
   readonly role: string;
   readonly on: string | undefined;
   readonly text: string;
+  /** Unlike the text, they are never wrapped. */
+  readonly diffLines: readonly string[];
   readonly hosts: string[];
 }
 
@@ -48,7 +50,9 @@ export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean 
     occurrences.set(hostKey, nth);
     const variants = getOrAdd(selectRole(role), JSON.stringify([kind, id, nth]), (): ResourceChanges => new Map());
     const text = formatChange(event, diff, paint);
-    getOrAdd(variants, `${on ?? ''} ${text}`, (): SharedChange => ({ role, on, text, hosts: [] })).hosts.push(host);
+    const diffLines = diff ? formatResourceDiffs(event).flatMap((each) => paintDiff(each, paint)) : [];
+    const key = JSON.stringify([on, text, diffLines]);
+    getOrAdd(variants, key, (): SharedChange => ({ role, on, text, diffLines, hosts: [] })).hosts.push(host);
   };
   return {
     show(event) {
@@ -61,20 +65,19 @@ export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean 
       const shorten = createNameShortener(allHosts, columns);
       const changes = [...roles.values()].flatMap((role) => [...role.values()].flatMap((each) => [...each.values()]));
       const headings = changes.map((change) => wrapText(formatHeading(change, allHosts, shorten), columns));
-      return changes.flatMap(({ text }, i) =>
-        headings[i] === headings[i - 1] ? [text] : [paint('bold', headings[i] ?? ''), text],
-      );
+      return changes.flatMap(({ text, diffLines }, i) => {
+        const lines = [wrapText(text, columns), ...diffLines].join('\n');
+        return headings[i] === headings[i - 1] ? [lines] : [paint('bold', headings[i] ?? ''), lines];
+      });
     },
   };
 }
 
 function formatChange(event: EventOfType<'resource'>, withDiffs: boolean, paint: Paint): string {
   const { summary, details } = describeChange(event, withDiffs);
-  const diffs = withDiffs ? formatResourceDiffs(event) : [];
   return [
     paint('yellow', `  ± ${oneLine(displayTitle(event))}: ${summary}`),
     ...details.map((line) => `    ${line}`),
-    ...diffs.flatMap((diff) => paintDiff(diff, paint)),
   ].join('\n');
 }
 

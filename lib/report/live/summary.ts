@@ -57,7 +57,7 @@ export function createSummary(options: SummaryOptions): Summary {
         changes.lines(size.columns).join('\n'),
         profiler?.text(paint).trim() ?? '',
         wrapText(formatNotes(result, paint).join('\n'), size.columns),
-        formatUndeclared(result.undeclared),
+        formatUndeclared(result.undeclared, size.columns),
         ...formatOutcome(result, size, options),
       ]);
     },

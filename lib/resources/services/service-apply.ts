@@ -167,6 +167,10 @@ async function handleRejection(
 const describeRestore = (isComplete: boolean): string =>
   isComplete ? 'its changed files were rolled back' : 'not all files could be rolled back';
 
+/** For an error that goes on to list all that `withRollback` has restored. */
+export const withoutRestoredFiles = (message: string): string =>
+  message.replace(new RegExp(`(?:, and|;) ${describeRestore(true)}`), '');
+
 function validationError({ unit, plan }: ServiceUpdate, code: number, output: string): KonvergeError {
   const outcome = describeRestore(code === rolledBackExitCode);
   return commandFailed(`the configuration of ${unit} is invalid; the unit was left as it was, and ${outcome}`, {

@@ -190,7 +190,9 @@ test('a service reloads for a new certificate, and withRollback restores the pre
   expect(await host.actions()).toEqual(['reload']);
   const before = await host.shell(sh`cat ${path} ${key}`);
 
-  await expect(deploy(tls({ ca: otherCa }), { validate: sh`false` })).rejects.toThrow('rolled back');
+  await expect(deploy(tls({ ca: otherCa }), { validate: sh`false` })).rejects.toThrow(
+    /is invalid; the unit was left as it was; rolled back certificate /,
+  );
 
   expect(await host.shell(sh`cat ${path} ${key}`)).toBe(before);
 });

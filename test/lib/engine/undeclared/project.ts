@@ -1,6 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished, vi } from 'vitest';
+import { type Hooks, noHooks } from '../../../../lib/cli/hooks.ts';
 import { run } from '../../../../lib/cli/run.ts';
 import type { RunOptions } from '../../../../lib/cli/run-options.ts';
 import { HostSession } from '../../../../lib/connection/host-session.ts';
@@ -51,11 +52,13 @@ export async function createProject({
   name: packageName,
   accept = [],
   hosts = ['web1'],
+  hooks = noHooks,
 }: {
   id?: string | null;
   name?: string;
   accept?: string[];
   hosts?: string[];
+  hooks?: Hooks;
 } = {}) {
   const project = await tempDir();
   writeSettings(project, id, accept, packageName);
@@ -67,7 +70,7 @@ export async function createProject({
     groups: {},
   });
   return async (book: Step[] | Parameters<typeof run>[0], options: Partial<RunOptions> = {}) => {
-    const result = await run(Array.isArray(book) ? bookOf(book) : book, { project, inventory, ...options });
+    const result = await run(Array.isArray(book) ? bookOf(book) : book, { project, inventory, ...options }, hooks);
     if (result.error !== undefined) throw new Error(result.error.message);
     return { ...result, names: result.undeclared?.map(({ name }) => name.replace(/.*\//, '')) };
   };

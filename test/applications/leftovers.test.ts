@@ -1,0 +1,42 @@
+import { expect, test } from 'vitest';
+import { kubernetesHooks } from '../../commands/hooks.ts';
+import { fakeHosts, host } from '../../entries/testing.ts';
+import { tasks } from '../../lib/index.ts';
+import { findSubjectType } from '../../lib/resources/subjects/custom-types.ts';
+
+// The first test needs a process that has not imported the applications.
+
+test.each(['postgresUser', 'mysqlUser', 'acmeCertificate'])(
+  'a leftover of the type %s loads its application',
+  async (type) => {
+    expect(findSubjectType(type)).toBeUndefined();
+
+    await kubernetesHooks.loadSubjectTypes([type]);
+
+    expect(findSubjectType(type)).toMatchObject({ type });
+  },
+);
+
+test('the server of a role that has moved is a leftover, and its unit comes before its files', async () => {
+  const { postgres } = await import('../../applications/postgres/index.ts');
+  const state = { files: { '/etc/postgresql/15/main/pg_hba.conf': '' } };
+  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state });
+  const access = [{ database: 'shop', user: 'shop', from: ['192.0.2.5'] }];
+  const server = tasks('shop', ({ use }) => use(postgres({ settings: { listen_addresses: '*' }, access })));
+  const site = { playbook: 'site' };
+
+  await hosts.run(server, 'db1', site);
+  expect((await hosts.run(server, 'db1', site)).undeclared).toEqual([]);
+
+  const { undeclared = [] } = await hosts.run(
+    tasks('shop', ({ ensure }) => ensure([])),
+    'db1',
+    site,
+  );
+  expect(undeclared.map(({ kind, name }) => `${kind} ${name}`)).toEqual([
+    'service postgresql@15-main.service',
+    'block /etc/postgresql/15/main/pg_hba.conf: access',
+    'file /etc/postgresql/15/main/conf.d/konverge-restart.conf',
+    'file /etc/postgresql/15/main/conf.d/konverge.conf',
+  ]);
+});

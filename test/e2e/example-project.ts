@@ -1,14 +1,14 @@
 import { execSync } from 'node:child_process';
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { vi } from 'vitest';
 import { parse } from 'yaml';
 import { exampleHosts, exampleProject } from '../lab/example.ts';
-import { lab, labInventory, playbook, type SiteRun, ssh } from './site.ts';
+import { lab, labInventory, playbook, runNode, type SiteRun, ssh } from './site.ts';
 
 /** Runs docs/examples/web-and-database on the lab. */
 
-const example = 'docs/examples/web-and-database';
+export const example = 'docs/examples/web-and-database';
 
 export { exampleHosts };
 export const [webHost, databaseHost] = exampleHosts;
@@ -34,6 +34,17 @@ export function createSecrets(folder: string, konverge = '.'): void {
   vi.stubEnv('KONVERGE_AGE_IDENTITY_FILE', join(folder, '.config/konverge/age.txt'));
   const commands = readFileSync(join(konverge, example, 'README.md'), 'utf8').match(/^npx konverge secrets .*/gm) ?? [];
   for (const line of commands) inProject(line, '', folder, konverge);
+}
+
+/** Links a built konverge into the project, and returns a function that runs its commands. */
+export function useKonverge(project: string, konverge: string) {
+  rmSync(join(project, 'node_modules'), { recursive: true, force: true });
+  mkdirSync(join(project, 'node_modules'));
+  symlinkSync(konverge, join(project, 'node_modules/konverge'));
+  // With an id, as from `init`, the host keeps a record of the playbook.
+  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge: { id: 'example' } }));
+
+  return (...args: readonly string[]) => runNode([join(konverge, 'dist/program.js'), ...args, '--json'], project);
 }
 
 /** Resets the hosts, and creates a copy of the project with its secrets. */

@@ -24,7 +24,7 @@ test('--check lists what the run then does, and the shop reads its database over
 
   const { certain, dependent } = predictedChanges(check);
   expect(changed(run).filter((change) => !dependent.includes(change))).toEqual(certain);
-  expect(check.stdout + run.stdout).not.toContain(showPassword('shop'));
+  expect(check.stdout + run.stdout).not.toContain(showPassword('blue'));
 
   expect(fetchPages()).toEqual(['Teapot', 'Teapot']);
   expect(onEach('su alice -c "sudo -n id -u"; sshd -T | grep ^maxauthtries')).toEqual(

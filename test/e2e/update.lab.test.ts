@@ -6,7 +6,7 @@ proves:
   An update of konverge is no drift: hosts without a cluster
 */
 
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -15,8 +15,8 @@ import { createRepository, exampleHosts } from '../lab/ansible-repository.ts';
 import { hostEntry } from '../lab/host-entry.ts';
 import { setVars } from '../lab/quick-start.ts';
 import { ansibleEnvironment } from '../support/ansible.ts';
-import { createSecrets } from './example-project.ts';
-import { changed, expectSuccess, lab, runNode, ssh } from './site.ts';
+import { createSecrets, useKonverge } from './example-project.ts';
+import { changed, expectSuccess, lab, ssh } from './site.ts';
 
 // The previous release converges its own example projects. The checkout must then find nothing to change.
 // The scenario previous-release does the same for a cluster.
@@ -90,17 +90,6 @@ const examples: Readonly<Record<string, Example>> = {
     edit: 'echo edited >>/etc/motd',
   },
 };
-
-/** Links a built konverge into the project, and returns a function that runs its commands. */
-function useKonverge(project: string, konverge: string) {
-  rmSync(join(project, 'node_modules'), { recursive: true, force: true });
-  mkdirSync(join(project, 'node_modules'));
-  symlinkSync(konverge, join(project, 'node_modules/konverge'));
-  // With an id, as from `init`, the host keeps a record of the playbook.
-  writeFileSync(join(project, 'package.json'), JSON.stringify({ type: 'module', konverge: { id: 'example' } }));
-
-  return (...args: readonly string[]) => runNode([join(konverge, 'dist/program.js'), ...args, '--json'], project);
-}
 
 afterAll(() => rmSync(work, { recursive: true }));
 

@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [applications/certificates, applications/postgres, docs/examples/web-and-database, lib/resources/once.ts]
+covers: [applications/certificates, applications/postgres, docs/examples/web-and-database]
 proves:
   Example project, with a new password, a new domain and a killed database: hosts without a cluster
 */
@@ -41,7 +41,7 @@ function query(user: string, password: string, sql: string): string {
 
 beforeAll(startExample);
 
-test('reports can read the table that the migration created later, and cannot write', () => {
+test('reports can read the table of the migration, and cannot write', () => {
   site();
   const password = showPassword('reports');
 
@@ -50,16 +50,16 @@ test('reports can read the table that the migration created later, and cannot wr
 });
 
 test('a changed password takes one run', () => {
-  const [old, odd] = [showPassword('shop'), String.raw`a\b "c" 'd' $e #é`];
-  inProject('npx konverge secrets encrypt --in group_vars/all.yaml --key passwords.shop', odd);
+  const [old, odd] = [showPassword('blue'), String.raw`a\b "c" 'd' $e #é`];
+  inProject('npx konverge secrets encrypt --in group_vars/all.yaml --key passwords.blue', odd);
 
   expectOneRun([
-    `${databaseHost} database postgresUser shop`,
+    `${databaseHost} database postgresUser shop_blue`,
     ...onBoth('shop file /etc/shop.env', 'shop service shop'),
   ]);
 
-  expect(query('shop', odd, 'SELECT 1')).toBe('1');
-  expect(() => query('shop', old, 'SELECT 1')).toThrow('password authentication failed');
+  expect(query('shop_blue', odd, 'SELECT 1')).toBe('1');
+  expect(() => query('shop_blue', old, 'SELECT 1')).toThrow('password authentication failed');
 });
 
 test('a new domain takes one run', () => {
@@ -75,17 +75,19 @@ test('a new domain takes one run', () => {
 
 test('a killed database takes one run, and the dump that failed meanwhile shows', async () => {
   const listDumps = 'cd /var/backups/shop; sha256sum *.dump';
-  const dumps = ssh(databaseHost, `systemctl start dump-shop; ${listDumps}`);
+  const dumps = ssh(databaseHost, `systemctl start dump-postgres-shop; ${listDumps}`);
   ssh(databaseHost, 'kill -KILL "$(head -n 1 /var/lib/postgresql/*/main/postmaster.pid)"');
   await expect.poll(() => ssh(databaseHost, 'pgrep -c -x postgres || :'), { timeout: 60_000 }).toBe('0');
   expect(fetchPages).toThrow('502');
-  expect(() => ssh(databaseHost, 'systemctl start dump-shop')).toThrow('failed');
+  expect(() => ssh(databaseHost, 'systemctl start dump-postgres-shop')).toThrow('failed');
 
   expectOneRun([`${databaseHost} database service postgresql@15-main`]);
 
   expect(site().stdout).toContain('timer-failed');
   expect(ssh(databaseHost, listDumps)).toBe(dumps);
-  expect(ssh(databaseHost, 'systemctl start dump-shop; pg_restore -f - /var/backups/shop/*.dump')).toContain('Teapot');
+  expect(
+    ssh(databaseHost, 'systemctl start dump-postgres-shop; pg_restore -f - /var/backups/shop/shop-latest.dump'),
+  ).toContain('Teapot');
   expect(site().stdout).not.toContain('timer-failed');
 });
 

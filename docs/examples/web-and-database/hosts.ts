@@ -1,6 +1,6 @@
 import { defineInventory, groupVars, z } from 'konverge';
 import { adminsVars } from './roles/admins/index.ts';
-import { passwordsVars } from './roles/database/index.ts';
+import { databaseVars, passwordsVars } from './roles/database/index.ts';
 import { shopVars } from './roles/shop/index.ts';
 import { sshdVars } from './roles/sshd/index.ts';
 
@@ -8,6 +8,7 @@ export const inventory = defineInventory({
   vars: groupVars('group_vars', {
     all: z.strictObject({ admins: adminsVars, sshd: sshdVars, passwords: passwordsVars }),
     web: z.strictObject({ shop: shopVars }),
+    db: databaseVars,
   }),
   hosts: {
     web1: { address: '192.0.2.31' },

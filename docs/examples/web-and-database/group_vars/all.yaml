@@ -1,4 +1,4 @@
-# `konverge secrets generate` adds passwords.shop and passwords.reports. See the README.
+# `konverge secrets generate` adds passwords.blue, passwords.green and passwords.reports. See the README.
 admins:
   users:
     alice:

@@ -16,9 +16,11 @@ export const site = playbook<typeof inventory>('site', ({ all, group }) => {
       sshd.for(({ vars }) => vars.sshd),
       upgrades,
     ]),
-    play('Run the database', group('db'), [database.for(({ vars }) => ({ passwords: vars.passwords, clients }))]),
+    play('Run the database', group('db'), [
+      database.for(({ vars: { passwords, restoreFrom } }) => ({ passwords, restoreFrom, clients })),
+    ]),
     play('Deploy the shop', group('web'), [
-      shop.for(({ vars }) => ({ ...vars.shop, database: address, password: vars.passwords.shop })),
+      shop.for(({ vars }) => ({ ...vars.shop, database: address, password: vars.passwords[vars.shop.login] })),
     ]),
   ];
 });

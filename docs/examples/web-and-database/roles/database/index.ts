@@ -1,35 +1,44 @@
-import { commandOnce, defineRole, directory, secretString, sh, timer, z } from 'konverge';
-import { postgres, postgresDatabase, postgresGrant, postgresUser } from 'konverge/postgres';
+import { defineRole, secretString, z } from 'konverge';
+import {
+  postgres,
+  postgresDatabase,
+  postgresDump,
+  postgresGrant,
+  postgresMigrations,
+  postgresRestore,
+  postgresUser,
+} from 'konverge/postgres';
 
-export const passwordsVars = z.strictObject({ shop: secretString(), reports: secretString() });
+export const passwordsVars = z.strictObject({ blue: secretString(), green: secretString(), reports: secretString() });
 
-/** Runs the shop's database, which `reports` may read, and keeps a dump of each of the last seven nights. */
+export const databaseVars = z.strictObject({
+  restoreFrom: z.string().optional().describe('the absolute path of a dump on the controller, for a new host'),
+});
+
+/** Runs the shop's database, and keeps a dump of each of the last seven nights. */
 export const database = defineRole({
   name: 'database',
   dir: import.meta.dirname,
-  vars: z.strictObject({ passwords: passwordsVars, clients: z.array(z.string()) }),
-  async run({ ensure, template, use }, { passwords, clients }) {
-    const access = ['shop', 'reports'].map((user) => ({ database: 'shop', user, from: clients }));
-    await use(postgres({ settings: { listen_addresses: '*' }, access }));
+  vars: databaseVars.extend({ passwords: passwordsVars, clients: z.array(z.string()) }),
+  async run({ ensure, use }, { passwords, clients, restoreFrom }) {
+    // The application uses one of its two logins, so the password of the other can change at any time.
+    const logins = [
+      { user: 'shop_blue', password: passwords.blue, access: 'write' },
+      { user: 'shop_green', password: passwords.green, access: 'write' },
+      { user: 'reports', password: passwords.reports, access: 'read' },
+    ] as const;
+
+    const rules = logins.map(({ user }) => ({ database: 'shop', user, from: clients }));
+    await use(postgres({ settings: { listen_addresses: '*' }, access: rules }));
 
     await ensure(
-      postgresUser('shop', { password: passwords.shop }),
-      postgresUser('reports', { password: passwords.reports }),
+      postgresUser('shop', { login: false }),
+      logins.map(({ user, password }) => postgresUser(user, { password })),
       postgresDatabase('shop', { owner: 'shop' }),
-      postgresGrant('reports', { database: 'shop', access: 'read', futureTablesOf: 'shop' }),
-      commandOnce('migrate shop', {
-        once: '001',
-        run: sh`psql --host localhost --username shop --single-transaction --set ON_ERROR_STOP=1 --file -`,
-        env: { PGPASSWORD: passwords.shop },
-        stdin: template('001-products.sql.ejs', {}),
-      }),
-      directory('/var/backups/shop', { owner: 'postgres', mode: 0o700 }),
-      timer('dump-shop', {
-        onCalendar: '02:30',
-        user: 'postgres',
-        cwd: '/var/backups/shop',
-        run: sh`pg_dump --format custom --file unfinished shop && mv unfinished "$(date +%a).dump"`,
-      }),
+      restoreFrom !== undefined && postgresRestore('shop', { from: restoreFrom }),
+      postgresMigrations('shop', { from: 'migrations' }),
+      logins.map(({ user, access }) => postgresGrant(user, { database: 'shop', access, futureTablesOf: 'shop' })),
+      postgresDump('shop', { directory: '/var/backups/shop', onCalendar: '02:30' }),
     );
   },
 });

@@ -1,5 +1,8 @@
 """The application: lists the products. libpq reads PGHOST, PGUSER and PGPASSWORD."""
 
+import signal
+import socket
+import threading
 from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
@@ -19,4 +22,9 @@ class Handler(BaseHTTPRequestHandler):
         self.wfile.write(page.encode())
 
 
-ThreadingHTTPServer(("127.0.0.1", 8000), Handler).serve_forever()
+with ThreadingHTTPServer(None, Handler, bind_and_activate=False) as server:
+    # systemd passes shop.socket as descriptor 3. After SIGTERM, the open requests are finished.
+    server.socket = socket.socket(fileno=3)
+    server.daemon_threads = False
+    signal.signal(signal.SIGTERM, lambda *_: threading.Thread(target=server.shutdown).start())
+    server.serve_forever()

@@ -1,10 +1,8 @@
 // Asks and changes a server through psql, over its socket, as the system user postgres.
 
 import { type Script, scaledTimeout, sh } from '../../lib/index.ts';
+import { type Address, onServer } from './servers.ts';
 import { literal } from './sql.ts';
-
-/** The variables that select the server. Without them, it is the default of the host's psql. */
-export type Address = { readonly PGPORT: number } | { readonly PGCLUSTER: string } | undefined;
 
 /**
  * They override what the owner of a database has set with ALTER DATABASE. With the default `search_path`, a function of
@@ -22,13 +20,13 @@ const sessionSettings = [
 /** Returns a command that runs the SQL on its standard input, and ends at the first error. */
 export function psql(address: Address): Script {
   const variables = Object.entries({
-    ...address,
     PGOPTIONS: sessionSettings.map((setting) => `-c ${setting}`).join(' '),
     // No conversion: users belong to all databases, and a login sends the same bytes whatever the database's encoding.
     PGCLIENTENCODING: 'SQL_ASCII',
   }).map(([name, value]) => `${name}=${value}`);
 
-  return sh`runuser -u postgres -- env -u PGHOST -u PGHOSTADDR -u PGSERVICE ${variables} psql -X -qAtw -v ON_ERROR_STOP=1 -U postgres -d postgres`;
+  const client = sh`psql -X -qAtw -v ON_ERROR_STOP=1 -U postgres -d postgres`;
+  return onServer(address, sh`runuser -u postgres -- env ${variables} ${client}`);
 }
 
 /** Returns a command that prints the result of read-only SQL, or else an error. */

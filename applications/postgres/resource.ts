@@ -15,10 +15,11 @@ import {
   z,
 } from '../../lib/index.ts';
 import { inDatabase, psql, query } from './psql.ts';
+import { addressOf, selectionCodes } from './servers.ts';
 import { displayName, textArray } from './sql.ts';
 
 export interface PostgresServerOptions {
-  /** The server's port, which also selects its socket. Default: the one that psql uses on the host. */
+  /** The server's port, which also selects its socket. It is required if the host has several servers. */
   readonly port?: number | undefined;
 }
 
@@ -63,7 +64,14 @@ export interface Definition<Row> extends PostgresServerOptions {
   readonly alsoRemoves?: (subject: Subject) => boolean;
 }
 
-const serverRow = z.object({ isStandby: z.boolean(), missingUsers: z.array(z.string()), hasDatabase: z.boolean() });
+const serverRow = z.object({
+  name: z.string(),
+  isStandby: z.boolean(),
+  missingUsers: z.array(z.string()),
+  hasDatabase: z.boolean(),
+});
+
+const notInstalled = 'it is not installed';
 
 const withPort = (name: string, port: number | undefined): string =>
   port === undefined ? name : `${name} at port ${port}`;
@@ -74,7 +82,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
   if (port !== undefined && !fields.port.safeParse(port).success)
     throw badInput(`${kind} ${definition.name}: ${inspect(port)} is not a port`, { fix: 'use a number such as 5432' });
 
-  const address = port === undefined ? undefined : { PGPORT: port };
+  const address = addressOf(port);
   const inTarget = (sql: string): string => (database === undefined ? sql : inDatabase(database, sql));
   const sql = `${selectServer(definition)}\n${inTarget(`SELECT to_jsonb(found) FROM (${definition.select}) found;`)}`;
   const unmetOf = new WeakMap<readonly Change[], readonly Requirement[]>();
@@ -93,7 +101,8 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
     diff(state) {
       if ('error' in state) {
         const path = kind.endsWith('Absent') ? 'remove it' : 'create or update it';
-        return [{ path, dependsOn: `the server, which gives no answer: ${state.error}` }];
+        const cause = state.error === notInstalled ? 'is not installed yet' : `gives no answer: ${state.error}`;
+        return [{ path, dependsOn: `PostgreSQL, which ${cause}` }];
       }
 
       const changes = [...state.changes];
@@ -130,6 +139,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
 const toError = ({ message, fix }: Diagnostic): ReturnType<typeof refused> => refused(message, { fix });
 
 const selectServer = ({ users = [], database = 'postgres' }: Definition<unknown>): string => `SELECT jsonb_build_object(
+  'name', coalesce(nullif(current_setting('cluster_name'), ''), 'port ' || current_setting('port')),
   'isStandby', pg_is_in_recovery(),
   'missingUsers', ARRAY(SELECT unnest(${textArray(users)}) EXCEPT SELECT rolname::text FROM pg_roles),
   'hasDatabase', EXISTS (SELECT FROM pg_database WHERE datname = ANY (${textArray([database])})));`;
@@ -138,6 +148,10 @@ const selectServer = ({ users = [], database = 'postgres' }: Definition<unknown>
 function parseState<Row>(definition: Definition<Row>, output: string): PostgresState {
   const lines = output.split('\n').filter((line) => line !== '');
   const [first, second] = lines.filter((line) => line.startsWith('{"'));
+
+  if (lines.at(-1) === `exit ${selectionCodes.notInstalled}`) return { error: notInstalled };
+  if (lines.at(-1) === `exit ${selectionCodes.severalServers}`)
+    return { ...noChanges, problem: { message: lines.at(-2) ?? '', fix: 'set `port` to that of one of them' } };
 
   if (first === undefined || /^exit \d+$/.test(lines.at(-1) ?? '')) {
     const messages = lines.filter((line) => !line.startsWith('{"'));
@@ -161,7 +175,8 @@ function parseState<Row>(definition: Definition<Row>, output: string): PostgresS
     ...server.missingUsers.map((name) => toCreate('postgresUser', 'user', name, port)),
     ...(server.hasDatabase ? [] : [toCreate('postgresDatabase', 'database', database, port)]),
   ];
-  return { ...plan, unmet: [...missing, ...(plan.unmet ?? [])] };
+  const changes = [...plan.changes, { path: 'server', to: server.name, isDetail: true }];
+  return { ...plan, changes, unmet: [...missing, ...(plan.unmet ?? [])] };
 }
 
 const toCreate = (kind: string, noun: string, name: string, port: number | undefined): Requirement => ({

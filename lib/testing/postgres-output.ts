@@ -2,7 +2,9 @@
 // refers to, but not what the resource itself manages.
 
 const answer = (...rows: readonly object[]): string =>
-  [{ isStandby: false, missingUsers: [], hasDatabase: true }, ...rows].map((row) => JSON.stringify(row)).join('\n');
+  [{ name: 'port 5432', isStandby: false, missingUsers: [], hasDatabase: true }, ...rows]
+    .map((row) => JSON.stringify(row))
+    .join('\n');
 
 /** By the kind of the resource. */
 export const postgresOutputs: Readonly<Record<string, string>> = {

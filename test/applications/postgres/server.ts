@@ -52,7 +52,7 @@ export async function startServer(build: Build = 'Debian', encoding = 'UTF8'): P
 
   const control = (...args: readonly string[]) =>
     host.sh(sh`runuser -u postgres -- pg_ctl -s -D ${dataDir} -l ${logFile} ${args}`);
-  await host.sh(sh`chmod 755 /run /srv; install -d -o postgres /run/postgresql /srv/pg
+  await host.sh(sh`chmod 755 /run /srv; install -d -o postgres /run/postgresql /srv/pg; rm -rf /etc/postgresql/*
 runuser -u postgres -- initdb --no-sync --locale C -E ${encoding} --auth-local peer --auth-host scram-sha-256 ${dataDir}
 printf '%s\n' 'fsync = off' 'log_statement = all' >>${dataDir}/postgresql.conf`);
   await control('start');

@@ -94,6 +94,7 @@ export {
 } from './resources/contract.ts';
 export { type Arch, type Facts, type NetworkInterface, type OsFamily } from './resources/facts/facts.ts';
 export * from './resources/index.ts';
+export { defineSubjectType, type SubjectType } from './resources/subjects/custom-types.ts';
 export * as fields from './schema/fields.ts';
 export { concurrentProbe } from './script/batch.ts';
 export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';

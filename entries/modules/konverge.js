@@ -28,6 +28,7 @@ export const {
   cronJobAbsent,
   defineInventory,
   defineRole,
+  defineSubjectType,
   directory,
   disks,
   download,

@@ -173,7 +173,7 @@ export interface Subject {
   readonly path?: string;
   /** For a custom type, the line of code that removes it: `databaseAbsent('shop')`. */
   readonly removal?: string;
-  /** For a built-in type, the arguments of the resource that removes it. */
+  /** What its type needs to find it and to remove it. */
   readonly details?: Readonly<Record<string, string>>;
 }
 

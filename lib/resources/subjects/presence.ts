@@ -44,7 +44,7 @@ export interface Presence {
   readonly fault?: Fault;
 }
 
-const gone: Presence = { state: 'absent' };
+export const gone: Presence = { state: 'absent' };
 export const unknown: Presence = { state: 'unknown' };
 export const present = (caution?: string): Presence => ({
   state: 'present',

@@ -20,9 +20,11 @@ import { unitAbsent } from '../services/unit-absent.ts';
 import { unitPath } from '../services/unit-name.ts';
 import { mountAbsent } from '../system/mount.ts';
 import { checksumOfLines } from './checksums.ts';
+import { findSubjectType, listRemovedBefore } from './custom-types.ts';
 import {
   cronJobPresence,
   filePresence,
+  gone,
   judgeFirewallRule,
   judgeKey,
   judgeMembership,
@@ -37,6 +39,7 @@ import {
   userPresence,
   withChecksum,
 } from './presence.ts';
+import { isRemovalCall } from './stored-code.ts';
 import { engineVariable } from './subject.ts';
 
 interface Removal {
@@ -141,23 +144,40 @@ const builtInTypes: ReadonlyMap<string, Describe> = new Map(
 export const recordedTypes: readonly string[] = [...builtInTypes.keys()];
 
 /** Its code may be anything, which `cautionFor` checks. */
-const describeCustom: Describe = ({ removal = '', path }) => ({
-  code: removal || undefined,
-  probe: path === undefined ? undefined : pathPresence(path),
+const describeCustom: Describe = (subject, declared) => {
+  const { removal = '', path } = subject;
+  const { exists, manualRemoval } = findSubjectType(subject.type) ?? {};
+  const code = removal === '' || (manualRemoval !== undefined && !isRemovalCall(removal)) ? undefined : removal;
+  const probe = attempt(() => exists?.(subject, declared));
+  if (probe !== undefined) return { code, probe: toPresenceProbe(probe) };
+  return { code, probe: path === undefined ? undefined : pathPresence(path) };
+};
+
+const toPresenceProbe = (probe: Probe<boolean | undefined>): Probe<Presence> => ({
+  script: probe.script,
+  parse(out) {
+    const exists = probe.parse(out);
+    if (exists === undefined) return unknown;
+    return exists ? present() : gone;
+  },
 });
+
+/** A subject comes from a record on the host, which may hold anything. */
+function attempt<T>(describeSubject: () => T): T | undefined {
+  try {
+    return describeSubject();
+  } catch {
+    return undefined;
+  }
+}
 
 /** A subject with its own `removal` is a custom one, even if a built-in type has the same name. */
 function describe(subject: Subject, declared: readonly Subject[]): Removal {
   const builtIn = subject.removal === undefined ? builtInTypes.get(subject.type) : undefined;
-  try {
-    return (builtIn ?? describeCustom)(subject, declared);
-  } catch {
-    // The subject comes from a record on the host, which may hold anything.
-    return { code: undefined, probe: undefined };
-  }
+  return attempt(() => (builtIn ?? describeCustom)(subject, declared)) ?? { code: undefined, probe: undefined };
 }
 
-/** Returns undefined if the subject cannot be probed: it is invalid, or has a custom type and no path. */
+/** Returns undefined if the subject cannot be probed: it is invalid, or has a custom type with neither a probe nor a path. */
 export function presenceProbe(subject: Subject, declared: readonly Subject[] = []): Probe<Presence> | undefined {
   const { probe } = describe(subject, declared);
   return probe === undefined || subject.path === undefined ? probe : withChecksum(probe, subject);
@@ -170,10 +190,14 @@ export function removalCode(subject: Subject, declared: readonly Subject[]): str
   return code && printableJson(code);
 }
 
+/** Returns how to remove a subject that has no code. */
+export const manualRemovalOf = (subject: Subject): string | undefined =>
+  attempt(() => findSubjectType(subject.type)?.manualRemoval?.(subject));
+
 /** Like `presenceProbe`, but it only tells whether the subject exists. */
 export function existenceProbe(subject: Subject): Probe<Presence> | undefined {
   const { type, name, path, removal } = subject;
-  if (path !== undefined) return describe({ type, name, path, removal: '' }, []).probe;
+  if (path !== undefined) return describe({ ...subject, removal: '' }, []).probe;
 
   const { probe } = describe(subject, []);
   if (probe === undefined || removal !== undefined) return probe;
@@ -188,6 +212,7 @@ export function existenceProbe(subject: Subject): Probe<Presence> | undefined {
 export function inRemovalOrder<T>(items: readonly T[], toSubject: (item: T) => Subject): readonly T[] {
   const compare = (a: Subject, b: Subject): number =>
     recordedTypes.indexOf(a.type) - recordedTypes.indexOf(b.type) ||
+    listRemovedBefore(a.type).length - listRemovedBefore(b.type).length ||
     a.name.localeCompare(b.name, 'en') * (a.type === 'mount' ? -1 : 1);
   return items.toSorted((a, b) => compare(toSubject(a), toSubject(b)));
 }

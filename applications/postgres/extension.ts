@@ -48,6 +48,7 @@ export function postgresExtension(name: string, options: PostgresExtensionOption
         step: `the package of the extension ${displayName(name)}`,
         message: `the extension ${displayName(name)} is not installed on the host`,
         fix: 'ensure its package first, or correct the name',
+        metBy: /./,
       };
       return {
         changes: [{ path: 'create extension' }],

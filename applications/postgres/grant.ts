@@ -1,6 +1,6 @@
 import { inspect } from 'node:util';
-import { badInput, type Resource, z } from '../../lib/index.ts';
-import { applyChanges, type DesiredPrivileges, selectChanges } from './privileges.ts';
+import { badInput, type Fault, fault, type Resource, z } from '../../lib/index.ts';
+import { applyChanges, type DesiredPrivileges, selectChanges, selectPublicSurplus } from './privileges.ts';
 import {
   type Definition,
   noChanges,
@@ -24,7 +24,7 @@ export interface PostgresGrantOptions extends PostgresGrantAbsentOptions {
   readonly futureTablesOf?: string | readonly string[];
 }
 
-const grantRow = z.object({ hasSchema: z.boolean(), changes: z.array(z.string()) });
+const grantRow = z.object({ hasSchema: z.boolean(), changes: z.array(z.string()), surplus: z.string().nullish() });
 
 /**
  * Gives a user exactly this access to the tables, views and sequences of a schema, and revokes what goes beyond it.
@@ -45,13 +45,17 @@ export function postgresGrant(user: string, options: PostgresGrantOptions): Reso
     step: `the creation of the schema ${displayName(schema)}`,
     message: `the database ${displayName(database)} has no schema ${displayName(schema)}`,
     fix: 'create it first, for example in a migration, or correct the name',
+    // The application may create it, from another host.
+    metBy: /./,
   };
 
   return serverResource({
     ...describeGrant('postgresGrant', desired, options),
     users: [user, ...creators],
+    selectMore: selectPublicSurplus(desired),
     plan(row) {
-      if (row?.hasSchema) return toPlan(desired, row.changes);
+      if (row?.hasSchema)
+        return { ...toPlan(desired, row.changes), faults: row.surplus ? [describeSurplus(desired, row.surplus)] : [] };
 
       // A new database has the schema public.
       const unmet = row === undefined && schema === 'public' ? [] : [creation];
@@ -95,3 +99,9 @@ const toPlan = (desired: DesiredPrivileges, changes: readonly string[]): Plan =>
   changes: changes.map((path) => ({ path })),
   sql: () => applyChanges(desired),
 });
+
+const describeSurplus = ({ user, access }: DesiredPrivileges, surplus: string): Fault =>
+  fault('postgres-grant-exceeded', {
+    message: `${displayName(user)} has more than ${access} access, because PUBLIC has ${surplus}`,
+    fix: 'revoke that from PUBLIC, and give each user who needs it a grant',
+  });

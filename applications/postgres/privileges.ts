@@ -1,6 +1,7 @@
 // The SQL that compares a user's privileges in a schema with the desired ones. A schema can have many thousands of
 // tables, so the server computes the difference, and the controller gets only a summary.
 
+import { selectOwnDatabases } from './admission.ts';
 import { literal, textArray } from './sql.ts';
 
 export interface DesiredPrivileges {
@@ -13,6 +14,8 @@ export interface DesiredPrivileges {
 
 /** All privileges that this server has for a type of object. Version 17 has added MAINTAIN. */
 const allOf = (type: string): string => `ARRAY(SELECT privilege_type FROM aclexplode(acldefault('${type}', 10)))`;
+
+const tableKinds = "('r', 'p', 'v', 'm', 'f')";
 
 const levels = {
   none: { schema: textArray([]), table: textArray([]), sequence: textArray([]) },
@@ -29,9 +32,10 @@ const levels = {
 function withDifference({ user, schema, access, creators }: DesiredPrivileges): string {
   const level = levels[access];
 
-  // The grants of all schemas share CONNECT, so it stays until the last one is gone.
-  const isConnectShared = `EXISTS (SELECT FROM pg_namespace, aclexplode(nspacl) a
-    WHERE nspname <> ${literal(schema)} AND a.grantee = (TABLE grantee) AND nspowner <> a.grantee)`;
+  // The grants of all schemas and the access rules share CONNECT, so it stays until the last one is gone.
+  const isConnectShared = `(EXISTS (SELECT FROM pg_namespace, aclexplode(nspacl) a
+    WHERE nspname <> ${literal(schema)} AND a.grantee = (TABLE grantee) AND nspowner <> a.grantee)
+    OR EXISTS (SELECT FROM (${selectOwnDatabases}) own WHERE datname = current_database() AND ${literal(user)} = ANY (recorded)))`;
 
   return `WITH grantee AS (SELECT oid FROM pg_roles WHERE rolname = ${literal(user)}),
 namespace AS (SELECT oid, nspname, nspowner, nspacl FROM pg_namespace WHERE nspname = ${literal(schema)}),
@@ -40,7 +44,7 @@ object (position, type, name, owner, acl, desired) AS (
   FROM pg_database WHERE datname = current_database() ${access === 'none' ? `AND NOT ${isConnectShared}` : ''}
   UNION ALL SELECT 2, 'SCHEMA', quote_ident(nspname), nspowner, nspacl, ${level.schema} FROM namespace
   UNION ALL SELECT 3, 'TABLE', c.oid::regclass::text, relowner, relacl, ${level.table}
-  FROM pg_class c JOIN namespace n ON n.oid = relnamespace WHERE relkind IN ('r', 'p', 'v', 'm', 'f')
+  FROM pg_class c JOIN namespace n ON n.oid = relnamespace WHERE relkind IN ${tableKinds}
   UNION ALL SELECT 4, 'SEQUENCE', c.oid::regclass::text, relowner, relacl, ${level.sequence}
   FROM pg_class c JOIN namespace n ON n.oid = relnamespace WHERE relkind = 'S'
   UNION ALL SELECT 5, type, NULL, r.oid, defaclacl, CASE WHEN rolname = ANY (${textArray(creators)}) THEN desired END
@@ -69,6 +73,19 @@ SELECT EXISTS (TABLE namespace) AS "hasSchema", ARRAY(
   FROM difference GROUP BY position, type, verb, privileges, CASE WHEN position = 5 THEN owner END ORDER BY position, 1
 ) AS changes`;
 
+/** Selects what PUBLIC may do with the schema's tables beyond the desired access. An extension decides about its own. */
+export const selectPublicSurplus = ({ user, schema, access }: DesiredPrivileges): string =>
+  `SELECT jsonb_build_object('surplus', (
+  SELECT string_agg(privilege_type, ', ' ORDER BY privilege_type) || ' on ' || c.oid::regclass
+  FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace, aclexplode(relacl)
+  WHERE nspname = ${literal(schema)} AND relkind IN ${tableKinds} AND pg_get_userbyid(relowner) <> ${literal(user)}
+    AND grantee = 0 AND privilege_type <> ALL (${levels[access].table})
+    AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = c.tableoid AND objid = c.oid AND deptype = 'e')
+  GROUP BY c.oid ORDER BY c.oid LIMIT 1));`;
+
+/** Version 18 locks each table that a statement names until the transaction ends, and has room for a few thousand locks. */
+const maxNamedObjects = 500;
+
 /**
  * Returns psql's input that makes the changes in one transaction, so that no client ever lacks a privilege that it
  * keeps. Only the grantor of a privilege can revoke it; a superuser acts as the owner.
@@ -76,13 +93,21 @@ SELECT EXISTS (TABLE namespace) AS "hasSchema", ARRAY(
 export function applyChanges(desired: DesiredPrivileges): string {
   const user = `CASE verb WHEN 'GRANT' THEN 'TO ' ELSE 'FROM ' END || quote_ident(${literal(desired.user)})`;
 
+  // A revocation for the whole schema would include the user's own tables.
+  const isForAll = `position IN (3, 4) AND grantor = owner AND count(*) OVER (PARTITION BY position) > ${maxNamedObjects}
+    AND (verb = 'GRANT' OR NOT EXISTS (SELECT FROM object WHERE position IN (3, 4) AND owner = (TABLE grantee)))`;
+
   return String.raw`BEGIN;
-${withDifference(desired)}
-SELECT CASE
+${withDifference(desired)},
+statement AS (
+  SELECT position, owner, grantor, concat_ws(' ', verb, privileges, 'ON', CASE WHEN ${isForAll}
+    THEN format('ALL %sS IN SCHEMA %I', type, ${literal(desired.schema)}) ELSE concat_ws(' ', type, name) END, ${user}) AS text
+  FROM difference)
+SELECT command FROM statement, LATERAL (SELECT CASE
   WHEN position = 5 THEN format('ALTER DEFAULT PRIVILEGES FOR ROLE %I IN SCHEMA %I %s',
-    pg_get_userbyid(owner), ${literal(desired.schema)}, statement)
-  WHEN grantor = owner THEN statement
-  ELSE format('SET ROLE %I; %s; SET ROLE NONE', pg_get_userbyid(grantor), statement) END
-FROM difference, concat_ws(' ', verb, privileges, 'ON', type, name, ${user}) statement ORDER BY position \gexec
+    pg_get_userbyid(owner), ${literal(desired.schema)}, text)
+  WHEN grantor = owner THEN text
+  ELSE format('SET ROLE %I; %s; SET ROLE NONE', pg_get_userbyid(grantor), text) END) commands (command)
+GROUP BY position, command ORDER BY position \gexec
 COMMIT;`;
 }

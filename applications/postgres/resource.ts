@@ -5,6 +5,7 @@ import {
   badInput,
   type Change,
   type Diagnostic,
+  type Fault,
   fields,
   type Resource,
   type ResourceTraits,
@@ -15,18 +16,18 @@ import {
   z,
 } from '../../lib/index.ts';
 import { inDatabase, psql, query } from './psql.ts';
+import { predictRequirements, type Requirement, toRefusal } from './requirements.ts';
 import { addressOf, selectionCodes } from './servers.ts';
 import { displayName, textArray } from './sql.ts';
+import { defineSubjectTypes, parseSubjectName, withPort } from './subjects.ts';
+
+export type { Requirement };
+
+defineSubjectTypes();
 
 export interface PostgresServerOptions {
   /** The server's port, which also selects its socket. It is required if the host has several servers. */
   readonly port?: number | undefined;
-}
-
-/** Something that must hold before the changes can be made. An earlier step may still see to it. */
-export interface Requirement extends Diagnostic {
-  /** Describes that step. For a user or a database, it is the title of the resource that creates it. */
-  readonly step: string;
 }
 
 /** What a resource must do on a server. */
@@ -34,9 +35,12 @@ export interface Plan {
   readonly changes: readonly Change[];
   /** A function, because it may salt a password. */
   sql(): string;
+  /** What must hold before the changes can be made. An earlier step may still see to it. */
   readonly unmet?: readonly Requirement[];
   /** Why no step can make the changes possible. */
   readonly problem?: Diagnostic;
+  /** What keeps the declaration from being in effect. */
+  readonly faults?: readonly Fault[];
 }
 
 /** The state of a PostgreSQL resource. `error` is the reason why it is unknown. */
@@ -53,6 +57,8 @@ export interface Definition<Row> extends PostgresServerOptions {
   readonly users?: readonly string[];
   /** A query for at most one row. */
   readonly select: string;
+  /** psql's input that may print a JSON object with further fields of that row. */
+  readonly selectMore?: string | undefined;
   readonly row: z.ZodType<Row>;
   /** There is no row if the query has none, or if `database` does not exist. */
   plan(row: Row | undefined): Plan;
@@ -73,9 +79,6 @@ const serverRow = z.object({
 
 const notInstalled = 'it is not installed';
 
-const withPort = (name: string, port: number | undefined): string =>
-  port === undefined ? name : `${name} at port ${port}`;
-
 export function serverResource<Row>(definition: Definition<Row>): Resource<PostgresState> {
   const { kind, port, database } = definition;
   const id = withPort(definition.name, port);
@@ -84,7 +87,8 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
 
   const address = addressOf(port);
   const inTarget = (sql: string): string => (database === undefined ? sql : inDatabase(database, sql));
-  const sql = `${selectServer(definition)}\n${inTarget(`SELECT to_jsonb(found) FROM (${definition.select}) found;`)}`;
+  const selectRow = `SELECT to_jsonb(found) FROM (${definition.select}) found;\n${definition.selectMore ?? ''}`;
+  const sql = `${selectServer(definition)}\n${inTarget(selectRow)}`;
   const unmetOf = new WeakMap<readonly Change[], readonly Requirement[]>();
 
   return {
@@ -94,6 +98,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
     probe: {
       script: sh`${query(address, sql)} || printf '\nexit %s\n' "$?"`,
       parse: (out) => parseState(definition, out.toString()),
+      faults: (state) => ('error' in state ? [] : (state.faults ?? [])),
     },
 
     refuse: (state) => ('error' in state || state.problem === undefined ? undefined : toError(state.problem)),
@@ -110,16 +115,11 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
       return changes;
     },
 
-    // With --check, the server lacks what the earlier resources would have created.
     async explain(_host, changes, run) {
       if (run?.check !== true) return [];
 
-      const titles = new Set(run.earlier.map((resource) => `${resource.kind} ${resource.id}`));
-      const unmet = (unmetOf.get(changes) ?? []).filter(({ step }) => !titles.has(step));
-      if (unmet[0] === undefined) return [];
-      if (titles.size === 0) throw toError(unmet[0]);
-
-      return changes.map((change) => ({ ...change, dependsOn: unmet.map(({ step }) => step).join(' and ') }));
+      const dependsOn = predictRequirements(unmetOf.get(changes) ?? [], run.earlier);
+      return dependsOn === undefined ? [] : changes.map((change) => ({ ...change, dependsOn }));
     },
 
     async apply(host, state) {
@@ -128,7 +128,8 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
           fix: 'start it in an earlier step, as the role postgres does, and let the system user postgres log in over its socket',
         });
       }
-      if (state.unmet?.[0] !== undefined) throw toError(state.unmet[0]);
+      const refusal = state.unmet?.values().map(toRefusal).find(Boolean);
+      if (refusal !== undefined) throw refusal;
 
       // The SQL may hold the hash of a password.
       await host.run(psql(address), { stdin: secretText`${inTarget(state.sql())}\n`, what: `${kind} ${id}` });
@@ -147,7 +148,7 @@ const selectServer = ({ users = [], database = 'postgres' }: Definition<unknown>
 /** Each result is one line of JSON. Other lines are warnings or errors, and the last one has the code of a failure. */
 function parseState<Row>(definition: Definition<Row>, output: string): PostgresState {
   const lines = output.split('\n').filter((line) => line !== '');
-  const [first, second] = lines.filter((line) => line.startsWith('{"'));
+  const [first, ...parts] = lines.filter((line) => line.startsWith('{"'));
 
   if (lines.at(-1) === `exit ${selectionCodes.notInstalled}`) return { error: notInstalled };
   if (lines.at(-1) === `exit ${selectionCodes.severalServers}`)
@@ -162,7 +163,8 @@ function parseState<Row>(definition: Definition<Row>, output: string): PostgresS
   }
 
   const server = serverRow.parse(JSON.parse(first));
-  const plan = definition.plan(second === undefined ? undefined : definition.row.parse(JSON.parse(second)));
+  const row = Object.fromEntries(parts.flatMap((part) => Object.entries(z.looseObject({}).parse(JSON.parse(part)))));
+  const plan = definition.plan(parts.length === 0 ? undefined : definition.row.parse(row));
   if (plan.changes.length === 0) return plan;
 
   if (server.isStandby) {
@@ -181,7 +183,7 @@ function parseState<Row>(definition: Definition<Row>, output: string): PostgresS
 
 const toCreate = (kind: string, noun: string, name: string, port: number | undefined): Requirement => ({
   step: `${kind} ${withPort(displayName(name), port)}`,
-  message: `the ${noun} ${displayName(name)} does not exist`,
+  message: `the ${noun} ${displayName(name)} does not exist, and nothing earlier declares it`,
   fix: `ensure it first with ${kind}, or correct the name`,
 });
 
@@ -193,7 +195,7 @@ function declare(
   const type = kind.replace(/Absent$/, '');
   const title = `${type} ${id}`;
   if (type !== kind) {
-    const isHere = ({ name }: Subject): boolean => / at port (\d+)$/.exec(name)?.[1] === port?.toString();
+    const isHere = ({ name }: Subject): boolean => parseSubjectName(name).port === port;
     const implied = alsoRemoves && { excludes: (subject: Subject) => isHere(subject) && alsoRemoves(subject) };
     return { manages: { [title]: 'absent' }, traits: { absentSubjects: [{ type, name: id }], ...implied } };
   }

@@ -8,7 +8,16 @@ const answer = (...rows: readonly object[]): string =>
 
 /** By the kind of the resource. */
 export const postgresOutputs: Readonly<Record<string, string>> = {
-  postgresUser: answer({ exists: false, enabled: [], verifier: '', iterations: 4096 }),
+  postgresUser: answer({
+    exists: false,
+    isOwn: false,
+    enabled: [],
+    memberships: [],
+    isExpired: false,
+    hasNoConnections: false,
+    verifier: '',
+    iterations: 4096,
+  }),
   postgresUserAbsent: answer(),
   postgresDatabase: answer(),
   postgresDatabaseAbsent: answer(),
@@ -17,4 +26,5 @@ export const postgresOutputs: Readonly<Record<string, string>> = {
   postgresExtension: answer(),
   postgresExtensionAbsent: answer(),
   postgresSettings: '',
+  postgresServer: '',
 };

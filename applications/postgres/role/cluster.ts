@@ -65,19 +65,32 @@ export async function installCluster(context: RoleContext, chosen: string | unde
   return installed ?? toCluster(chosen ?? `${expected}/main`, false);
 }
 
-/** Lists the settings that a reload applies, in lower case. The program answers even while the server is down. */
-export const reloadableSettings = ({ program }: Cluster): Probe<ReadonlySet<string>> => ({
-  script: sh`[ ! -x ${program} ] || ${program} --describe-config`,
+export const logFile = ({ name }: Cluster): string => `/var/log/postgresql/postgresql-${name.replace('/', '-')}.log`;
+
+export interface Configuration {
+  /** The settings that a reload applies, in lower case. */
+  readonly reloadable: ReadonlySet<string>;
+  /** The path of pg_hba.conf. Undefined if the settings are invalid. */
+  readonly rulesFile?: string | undefined;
+}
+
+/** The program answers even while the server is down. */
+export const readConfiguration = (cluster: Cluster): Probe<Configuration> => ({
+  script: sh`[ ! -x ${cluster.program} ] || {
+  ${cluster.program} --describe-config && { ${printSetting(cluster, 'hba_file')} 2>/dev/null || :; }
+}`,
   parse(out) {
-    const rows = out
-      .toString()
-      .toLowerCase()
-      .split('\n')
-      .map((line) => line.split('\t'));
-    return new Set(rows.flatMap(([name = '', context]) => (context === 'postmaster' ? [] : name)));
+    const lines = out.toString().split('\n');
+    const rows = lines.map((line) => line.toLowerCase().split('\t'));
+    return {
+      reloadable: new Set(rows.flatMap(([name = '', context]) => (context === 'postmaster' ? [] : name))),
+      rulesFile: lines.find((line) => line.startsWith('/')),
+    };
   },
 });
 
+const printSetting = ({ program, directory }: Cluster, name: string): Script =>
+  sh`runuser -u postgres -- ${program} -D ${directory} -C ${name}`;
+
 /** Reads all configuration files as a start would, and fails for an unknown setting or an invalid value. */
-export const parseSettings = ({ program, directory }: Cluster): Script =>
-  sh`runuser -u postgres -- ${program} -D ${directory} -C port >/dev/null`;
+export const parseSettings = (cluster: Cluster): Script => sh`${printSetting(cluster, 'port')} >/dev/null`;

@@ -1,11 +1,10 @@
-import { type AnyResource, absent, block, blockAbsent, file } from '../../../lib/index.ts';
-import { identifier } from '../sql.ts';
+import { type AnyResource, absent, file } from '../../../lib/index.ts';
 import type { Cluster } from './cluster.ts';
 import type { PostgresVars } from './vars.ts';
 
 const rootFile = { mode: 0o644, owner: 'root', group: 'root' };
 
-type Settings = readonly (readonly [name: string, value: string | number | boolean])[];
+type Setting = readonly [name: string, value: string | number | boolean];
 
 export const settingsPaths = ({ directory }: Cluster): { readonly reload: string; readonly restart: string } => ({
   reload: `${directory}/conf.d/konverge.conf`,
@@ -32,24 +31,8 @@ export function settingsFiles(
   };
 }
 
-function renderSettings(settings: Settings): string {
-  const lines = settings.map(([name, value]) => `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'\n`);
-  return `# Managed by konverge. Manual edits are overwritten.\n${lines.join('')}`;
-}
+export const renderSetting = ([name, value]: Setting): string =>
+  `${name} = '${String(value).replaceAll(/['\\]/g, '$&$&')}'`;
 
-/** The first matching rule counts, so the block at the end leaves the existing rules in force. */
-export function accessRules({ directory }: Cluster, rules: PostgresVars['access']): AnyResource {
-  const path = `${directory}/pg_hba.conf`;
-  const lines = rules.flatMap(({ database, user, from, tls }) => {
-    const names = `${toToken(database, ['all', 'replication'])} ${toToken(user, ['all'])}`;
-    return from.map((address) => `${tls ? 'hostssl' : 'host'} ${names} ${toNetwork(address)} scram-sha-256`);
-  });
-
-  return lines.length === 0 ? blockAbsent(path, 'access') : block(path, { name: 'access', content: lines.join('\n') });
-}
-
-const toToken = (name: string, keywords: readonly string[]): string =>
-  keywords.includes(name) ? name : identifier(name);
-
-const toNetwork = (address: string): string =>
-  address.includes('/') ? address : `${address}/${address.includes(':') ? 128 : 32}`;
+const renderSettings = (settings: readonly Setting[]): string =>
+  ['# Managed by konverge. Manual edits are overwritten.', ...settings.map(renderSetting), ''].join('\n');

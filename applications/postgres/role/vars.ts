@@ -9,12 +9,15 @@ const ruleName = z
     'must have 1 to 63 bytes on one line, and not start with /',
   );
 
+const client = z
+  .union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'is not an IP address or network')
+  .refine((text) => !/^(?:0\.0\.0\.0|::)$/.test(text), 'matches no client; add /0 for all addresses')
+  .refine((text) => !/^::ffff:/i.test(text), 'matches no client; write it as an IPv4 address');
+
 const accessRule = z.strictObject({
   database: ruleName.describe('a name, `all`, or `replication` for the connections of standbys'),
   user: ruleName.describe('a name, or `all`'),
-  from: z
-    .array(z.union([z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()], 'is not an IP address or network'))
-    .describe("the clients' addresses or networks"),
+  from: z.array(client).describe("the clients' addresses or networks"),
   tls: z.boolean().default(false).describe('admit only encrypted connections'),
 });
 

@@ -2,11 +2,22 @@
 // refers to, but not what the resource itself manages.
 
 const answer = (...rows: readonly object[]): string =>
-  [{ isStandby: false, missingUsers: [], hasDatabase: true }, ...rows].map((row) => JSON.stringify(row)).join('\n');
+  [{ name: 'port 5432', isStandby: false, missingUsers: [], hasDatabase: true }, ...rows]
+    .map((row) => JSON.stringify(row))
+    .join('\n');
 
 /** By the kind of the resource. */
 export const postgresOutputs: Readonly<Record<string, string>> = {
-  postgresUser: answer({ exists: false, enabled: [], verifier: '', iterations: 4096 }),
+  postgresUser: answer({
+    exists: false,
+    isOwn: false,
+    enabled: [],
+    memberships: [],
+    isExpired: false,
+    hasNoConnections: false,
+    verifier: '',
+    iterations: 4096,
+  }),
   postgresUserAbsent: answer(),
   postgresDatabase: answer(),
   postgresDatabaseAbsent: answer(),
@@ -15,4 +26,5 @@ export const postgresOutputs: Readonly<Record<string, string>> = {
   postgresExtension: answer(),
   postgresExtensionAbsent: answer(),
   postgresSettings: '',
+  postgresServer: '',
 };

@@ -30,6 +30,12 @@ function isAlias(subject: Subject, other: Subject): boolean {
   return (own.port === undefined) !== (theirs.port === undefined) && own.names.join('\0') === theirs.names.join('\0');
 }
 
+function isGrantOf(grant: Subject, user: Subject): boolean {
+  if (grant.type !== 'postgresGrant' || user.type !== 'postgresUser') return false;
+  const [own, theirs] = [parseSubjectName(grant.name), parseSubjectName(user.name)];
+  return own.port === theirs.port && own.names[0] === theirs.names[0];
+}
+
 /** `select` returns psql's input that prints `exists` if the subject does. */
 function defineType(type: string, removeAfter: readonly string[], select: (...names: string[]) => string): void {
   function exists(subject: Subject, declared: readonly Subject[]): Probe<boolean | undefined> {
@@ -46,7 +52,7 @@ function defineType(type: string, removeAfter: readonly string[], select: (...na
       },
     };
   }
-  defineSubjectType({ type, removeAfter, exists });
+  defineSubjectType({ type, removeAfter, exists, belongsTo: isGrantOf });
 }
 
 /** Called once, when the resources are loaded. */

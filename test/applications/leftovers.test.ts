@@ -19,7 +19,13 @@ test.each(['postgresUser', 'mysqlUser', 'acmeCertificate'])(
 
 test('the server of a role that has moved is a leftover, and its unit comes before its files', async () => {
   const { postgres } = await import('../../applications/postgres/index.ts');
-  const state = { files: { '/etc/postgresql/15/main/pg_hba.conf': '' } };
+  const directory = '/etc/postgresql/15/main';
+  const files = {
+    [`${directory}/pg_hba.conf`]: '# BEGIN access (konverge)\nhost all all ::1/128 reject\n# END access (konverge)\n',
+    [`${directory}/conf.d/konverge.conf`]: '',
+    [`${directory}/conf.d/konverge-restart.conf`]: '',
+  };
+  const state = { files, units: { 'postgresql@15-main': { enabled: true, running: true } } };
   const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state });
   const access = [{ database: 'shop', user: 'shop', from: ['192.0.2.5'] }];
   const server = tasks('shop', ({ use }) => use(postgres({ settings: { listen_addresses: '*' }, access })));

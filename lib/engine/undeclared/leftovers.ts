@@ -7,7 +7,7 @@ import type { Undeclared } from '../../report/events.ts';
 import { undeclaredTitle } from '../../report/undeclared.ts';
 import { subjectKey } from '../../resources/subjects/declared.ts';
 import type { Presence } from '../../resources/subjects/presence.ts';
-import { inRemovalOrder } from '../../resources/subjects/removal.ts';
+import { belongsTo, inRemovalOrder } from '../../resources/subjects/removal.ts';
 import { userSubject } from '../../resources/subjects/subject.ts';
 import { adviseOn } from './advice.ts';
 import type { Entry } from './playbook-record.ts';
@@ -46,7 +46,7 @@ export function describeLeftovers(
       kind: entry.type,
       name: entry.name,
       ...(hasDerivedId && { keepReason: mayBeForeign }),
-      ...adviseOn(entry, presence, declared),
+      ...adviseOn(withInheritedOrigin(entry, remaining), presence, declared),
     },
     entry,
     found: presence.fault ?? findKeyFault(entry, absentKeys),
@@ -69,6 +69,13 @@ export function describeLeftovers(
         : { fault: { ...found, fix: describeFix(item, findAccount(entry)) }, scope: { host, role: item.role } },
     ),
   };
+}
+
+/** A grant that has come with a restore was found, but the line for its user works only after its own. */
+function withInheritedOrigin(entry: Entry, remaining: readonly ProbedEntry[]): Entry {
+  if (entry.origin === 'created' || entry.removal === undefined) return entry;
+  const isOwn = remaining.some(({ entry: other }) => other.origin === 'created' && belongsTo(entry, other));
+  return isOwn ? { ...entry, origin: 'created' } : entry;
 }
 
 /** Returns the user whose removal also removes the entry. A key with a `path` stays in that file. */

@@ -14,6 +14,8 @@ export interface SubjectType {
   readonly exists?: (subject: Subject, declared: readonly Subject[]) => Probe<boolean | undefined>;
   /** The types whose subjects must be removed before those of this type. */
   readonly removeAfter?: readonly string[];
+  /** Whether the subject cannot outlast the other one, as a grant its user. If konverge has created that, both are its own. */
+  readonly belongsTo?: (subject: Subject, other: Subject) => boolean;
   /** How to remove a subject that has no `removal`, such as `certbot delete --cert-name shop`. It is printed in a comment. */
   readonly manualRemoval?: (subject: Subject) => string;
 }

@@ -194,6 +194,9 @@ export function removalCode(subject: Subject, declared: readonly Subject[]): str
 export const manualRemovalOf = (subject: Subject): string | undefined =>
   attempt(() => findSubjectType(subject.type)?.manualRemoval?.(subject));
 
+export const belongsTo = (subject: Subject, other: Subject): boolean =>
+  attempt(() => findSubjectType(subject.type)?.belongsTo?.(subject, other)) === true;
+
 /** Like `presenceProbe`, but it only tells whether the subject exists. */
 export function existenceProbe(subject: Subject): Probe<Presence> | undefined {
   const { type, name, path, removal } = subject;

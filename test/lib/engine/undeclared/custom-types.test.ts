@@ -14,7 +14,7 @@ const exists = ({ name, details: { server = '' } = {} }: Subject) => ({
 
 defineSubjectType({ type: 'account', exists, removeAfter: ['store'] });
 defineSubjectType({ type: 'store', exists, removeAfter: ['right'], manualRemoval: ({ name }) => `dropstore ${name}` });
-defineSubjectType({ type: 'right', exists });
+defineSubjectType({ type: 'right', exists, belongsTo: ({ name }, other) => name === `of-${other.name}` });
 
 async function setUp(hooks = noHooks) {
   const [{ path, records }, run] = [await createMachine(), await createProject({ hooks })];
@@ -48,6 +48,18 @@ test('subjects have an origin, are listed in the order of their types, and are f
 
   rmSync(server, { recursive: true });
   expect(await listLines()).toEqual(["// rightAbsent('z'), // right z (konverge cannot tell whether it still exists)"]);
+});
+
+test('what was found is code if it belongs to a leftover that konverge has created', async () => {
+  const { server, run, declare, listLines } = await setUp();
+  for (const name of ['of-a', 'of-b']) writeFileSync(join(server, name), '');
+  await run([role('app', declare('account', 'a'), declare('right', 'of-a'), declare('right', 'of-b'))]);
+
+  expect(await listLines()).toEqual([
+    "rightAbsent('of-a'), // right of-a",
+    "// rightAbsent('of-b'), // right of-b (it was there before its first declaration)",
+    "accountAbsent('a'), // account a",
+  ]);
 });
 
 test("a type's own command replaces a recorded removal that is no code", async () => {

@@ -1,7 +1,16 @@
 // What all MySQL resources do about a server that gives no answer, and about a replica.
 
 import { inspect } from 'node:util';
-import { type Change, type Diagnostic, type Resource, refused, type Subject } from '../../lib/index.ts';
+import {
+  type Change,
+  type Diagnostic,
+  type Fault,
+  fault,
+  type Resource,
+  refused,
+  refuseFault,
+  type Subject,
+} from '../../lib/index.ts';
 import { execute, type MysqlServerOptions, type NoAnswer, parseAnswer, queryScript, type Server } from './server.ts';
 
 /** What a resource must do on a server. */
@@ -11,6 +20,8 @@ export interface Plan {
   statements(): readonly string[];
   /** Why the changes cannot be made. */
   readonly problem?: Diagnostic | undefined;
+  /** Like `problem`, but the author can accept them. */
+  readonly refusals?: readonly Fault[];
 }
 
 export const noChanges: Plan = { changes: [], statements: () => [] };
@@ -47,14 +58,17 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
       script: queryScript(options, queries),
       parse(out) {
         const answer = parseAnswer(out);
-        return 'said' in answer ? answer : withReplicaProblem(definition.plan(answer), answer);
+        return 'said' in answer
+          ? answer
+          : withServer(withReplicaProblem(definition.plan(answer), answer), answer, options);
       },
     },
 
     refuse(state) {
       if ('said' in state)
         return state.hasConnected ? refused(`the server rejects a query: ${state.said}`, { fix: queryFix }) : undefined;
-      return state.problem && refused(state.problem.message, { fix: state.problem.fix });
+      const refusal = state.refusals?.values().map(refuseFault).find(Boolean);
+      return refusal ?? (state.problem && refused(state.problem.message, { fix: state.problem.fix }));
     },
 
     diff(state) {
@@ -76,6 +90,21 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
 const queryFix = 'correct the option that it names, or set optionFile to a file with the login of an administrator';
 const connectionFix =
   'install and start the server in an earlier step; set socket if it has another one, and optionFile if root needs a password';
+
+/** Without `socket`, the id does not say which server is meant. */
+function withServer(plan: Plan, { socket, candidates }: Server, options: MysqlServerOptions): Plan {
+  if (options.socket !== undefined) return plan;
+
+  const ambiguity = fault('ambiguous-server', {
+    message: `the host runs several servers, with the sockets ${candidates.toSorted().join(', ')}`,
+    fix: 'set socket to one of them',
+  });
+  return {
+    ...plan,
+    changes: plan.changes.length === 0 ? [] : [...plan.changes, { path: 'server', to: socket, isDetail: true }],
+    refusals: [...(candidates.length > 1 ? [ambiguity] : []), ...(plan.refusals ?? [])],
+  };
+}
 
 /** An administrator can write despite `read_only`, and an account that differs on a replica can stop replication. */
 function withReplicaProblem(plan: Plan, { readOnlyBecause }: Server): Plan {

@@ -1,9 +1,10 @@
 // Asks and changes a MariaDB or MySQL server through its own client.
 
 import { badInput, type Script, scaledTimeout, secretText, sh, type Writer } from '../../lib/index.ts';
+import { listInstances } from './instances.ts';
 
 export interface MysqlServerOptions {
-  /** The path of the server's socket. Default: the one in the client's option files. */
+  /** The path of the server's socket. Default: the one in the client's option files, if the host runs no other server. */
   readonly socket?: string;
   /** The only option file to read, with the administrator's login. Default: the client's own, such as `/root/.my.cnf`. */
   readonly optionFile?: string;
@@ -13,6 +14,9 @@ export type Rows = readonly (readonly string[])[];
 
 export interface Server {
   readonly isMariadb: boolean;
+  readonly socket: string;
+  /** The sockets of the host's running servers. It is empty if the options name one. */
+  readonly candidates: readonly string[];
   /** Why the server must not be written to. */
   readonly readOnlyBecause: string | undefined;
   /** Returns the result of a query by its name. */
@@ -51,17 +55,27 @@ function client({ socket, optionFile }: MysqlServerOptions): Script {
 const findClient = sh`client=$(command -v mariadb || command -v mysql)`;
 
 const commonQueries = {
-  server: `SELECT ${byFlavor('1', '0')}, @@read_only`,
+  server: `SELECT ${byFlavor('1', '0')}, @@read_only, @@socket`,
   // It fails for a login that would be shown only a part of information_schema.
   access: 'SELECT 1 FROM mysql.user LIMIT 0',
   sources: `SHOW ${byFlavor('ALL SLAVES', 'REPLICA')} STATUS`,
 };
+
+/** Prints the section of the candidates, unless the options name a socket. */
+function listCandidates({ socket, optionFile }: MysqlServerOptions): Script {
+  if (socket !== undefined) return sh`:`;
+
+  const list = sh`printf '#\tcandidates\n'; ${listInstances}`;
+  if (optionFile === undefined) return list;
+  return sh`"$client" ${`--defaults-file=${optionFile}`} --print-defaults 2>&1 | grep -q -e --socket= || { ${list}; }`;
+}
 
 /** Returns a script that runs the queries in one session. Each must have at least two columns. */
 export function queryScript(options: MysqlServerOptions, queries: Readonly<Record<string, string>>): Script {
   const sections = Object.entries({ ...commonQueries, ...queries, end: 'DO 0' });
   const sql = [sessionSettings, ...sections.flatMap(([name, query]) => [`SELECT '#', '${name}'`, query])];
   return sh`${findClient} || { echo 'neither mariadb nor mysql is installed'; exit 0; }
+${listCandidates(options)}
 printf '%s;\n' ${sql} | timeout ${scaledTimeout(20)} ${client(options)} 2>&1 || echo "$client: exit $?"`;
 }
 
@@ -82,10 +96,11 @@ export function parseAnswer(out: Buffer): Server | NoAnswer {
     return { said, hasConnected: sections.has('server') && errors.length > 0 };
   }
 
-  const [isMariadb, readOnly = '0'] = rows('server')[0] ?? [];
+  const [isMariadb, readOnly = '0', socket = ''] = rows('server')[0] ?? [];
   const isReadOnly = !['0', 'OFF'].includes(readOnly);
   const readOnlyBecause = rows('sources').length > 0 ? 'is a replica' : isReadOnly ? 'has read_only set' : undefined;
-  return { isMariadb: isMariadb === '1', readOnlyBecause, rows };
+  const candidates = rows('candidates').map(([, path = '']) => path);
+  return { isMariadb: isMariadb === '1', socket, candidates, readOnlyBecause, rows };
 }
 
 /** The statements may contain the hash of a password, so they are sent on stdin, and are cut from the client's errors. */

@@ -2,7 +2,7 @@
 // resource refers to, but not what the resource itself manages.
 
 const answer = (results: Readonly<Record<string, readonly string[]>> = {}): string =>
-  Object.entries({ server: ['1\t0'], ...results, end: [] })
+  Object.entries({ server: ['1\t0\t/run/mysqld/mysqld.sock'], ...results, end: [] })
     .flatMap(([name, rows]) => [`#\t${name}`, ...rows])
     .join('\n');
 

@@ -61,7 +61,7 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
   mkdirSync(bin);
   const wrapper = `#!/bin/sh\nprintf '%s\\n' "$*" >>${data}/argv.log\nexec ${client} "$@"\n`;
   writeFileSync(join(bin, name), wrapper, { mode: 0o755 });
-  for (const program of ['dash', 'sh', 'busybox', 'sed', 'timeout'])
+  for (const program of ['dash', 'sh', 'busybox', 'awk', 'grep', 'ls', 'sed', 'timeout'])
     symlinkSync(`/usr/bin/${program}`, join(bin, program));
 
   const logs = ['--log-bin=binlog', '--general-log', '--general-log-file=general.log', `--log-error=${data}/error.log`];

@@ -45,6 +45,8 @@ export {
   type SshSettings,
   type VarsSource,
 } from './inventory/types.ts';
+export { localTree } from './local/local-tree.ts';
+export { localFile } from './local/sources.ts';
 export { type Artifact, artifact, type Release, sourceFor } from './play/artifact.ts';
 export type { DecidedVars } from './play/decided-vars.ts';
 export { defineRole, tasks } from './play/define-role.ts';

@@ -1,5 +1,8 @@
 // What 'konverge/postgres' exports.
 
+export { type PostgresDumpOptions, postgresDump } from './data/dump.ts';
+export { type PostgresMigrationsOptions, postgresMigrations } from './data/migrations.ts';
+export { type PostgresRestoreOptions, postgresRestore } from './data/restore.ts';
 export { type PostgresDatabaseOptions, postgresDatabase, postgresDatabaseAbsent } from './database.ts';
 export { type PostgresExtensionOptions, postgresExtension, postgresExtensionAbsent } from './extension.ts';
 export {

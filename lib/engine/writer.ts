@@ -5,7 +5,7 @@ import { findConvertedObject, reportConvertedObject } from '../core/object-text.
 import { createShortSecretMask, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask } from '../core/secret-mask.ts';
 import { captureStack, startsInOwnCode } from '../core/stack.ts';
-import type { AnyResource, CommandResult, ScriptOptions, WriteOptions, Writer } from '../resources/contract.ts';
+import type { AnyResource, CommandResult, WriteOptions, Writer } from '../resources/contract.ts';
 import {
   guardLostStdout,
   guardTruncatedStdout,
@@ -33,7 +33,7 @@ export interface ProbingWriter extends Writer {
 
 export interface LostCommand {
   readonly what: string;
-  /** See `ScriptOptions`. */
+  /** See `WriteOptions`. */
   readonly runsOnce: boolean;
   /** The exit code, if the host has kept it. */
   readonly code?: number;
@@ -67,7 +67,7 @@ export function createWriter(
     notes: () => notes,
     lostCommand: () => lost,
     states: () => (probed === undefined ? undefined : parseStates(toReprobe, probed)),
-    run: async function run(script: Script, options: ScriptOptions = {}): Promise<CommandResult> {
+    run: async function run(script: Script, options: WriteOptions = {}): Promise<CommandResult> {
       assertScript('the first argument of run', script);
       const command = options.what ?? firstLine(script);
       checkInput(command, options.stdin, run);
@@ -110,7 +110,7 @@ export function createWriter(
   };
 }
 
-const toRunOptions = (options: ScriptOptions, onLine: (line: string) => void): RunOptions => ({
+const toRunOptions = (options: WriteOptions, onLine: (line: string) => void): RunOptions => ({
   recovers: true,
   outlivesConnection: options.runsOnce === true,
   keepsOutput: options.runsOnce === true && !mayPrintSecret(options),
@@ -134,10 +134,10 @@ function withMaskedStderr(result: CommandResult, hide: (output: string) => strin
 }
 
 /** A script can print its input, which includes its secret variables. Only a string is known to have no secret. */
-const mayPrintSecret = ({ secret, stdin = '' }: ScriptOptions): boolean => secret === true || typeof stdin !== 'string';
+const mayPrintSecret = ({ secret, stdin = '' }: WriteOptions): boolean => secret === true || typeof stdin !== 'string';
 
 /** The loss itself may have ended a script, unless that runs once. So only then is another code than 0 its result. */
-function judgeExitCode(result: SessionResult, what: string, options: ScriptOptions): CommandResult {
+function judgeExitCode(result: SessionResult, what: string, options: WriteOptions): CommandResult {
   const { runsOnce = false, okCodes = [0], onStdout } = options;
   const { code } = result;
   if (okCodes.includes(code) && (runsOnce || code === 0) && onStdout === undefined)

@@ -10,7 +10,7 @@ import {
   type Probe,
   type Resource,
   type RestartTrigger,
-  type ScriptOptions,
+  type WriteOptions,
   unnamedAction,
   type Writer,
 } from './contract.ts';
@@ -134,7 +134,7 @@ function createRunner(
   exec: Execution,
   runOptions: RunOptions,
   extend = (script: Script): Script => script,
-): (host: Writer, state: ConditionState | undefined, options: ScriptOptions) => Promise<CommandResult> {
+): (host: Writer, state: ConditionState | undefined, options: WriteOptions) => Promise<CommandResult> {
   const { run } = runOptions;
   assertScript(`${title}: run`, run);
   const attempt = withAttempts(title, runOptions);

@@ -83,10 +83,6 @@ export interface WriteOptions {
   readonly secret?: boolean;
   /** With false, the resource's probe does not follow this script. It runs once `apply` has ended. Default: true. */
   readonly reprobe?: boolean;
-}
-
-/** The options of a command that a built-in resource runs for the user. */
-export interface ScriptOptions extends WriteOptions {
   /** Set if the script may not be safe to repeat, so that a lost connection must neither end it nor start it again. */
   readonly runsOnce?: boolean;
 }

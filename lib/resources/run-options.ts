@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { badInput, KonvergeError } from '../core/errors.ts';
 import { omitUndefined } from '../core/objects.ts';
 import { type Script, sh } from '../script/sh.ts';
-import type { CommandResult, ScriptOptions, Writer } from './contract.ts';
+import type { CommandResult, WriteOptions, Writer } from './contract.ts';
 import type { ExecOptions } from './exec-options.ts';
 
 export interface AttemptOptions extends ExecOptions {
@@ -30,7 +30,7 @@ const limitsSchema = z.object({
 export function withAttempts(
   title: string,
   { timeout, okCodes, retries = 0, delay = 5 }: AttemptOptions,
-): (host: Writer, script: Script, options: ScriptOptions) => Promise<CommandResult> {
+): (host: Writer, script: Script, options: WriteOptions) => Promise<CommandResult> {
   if (!limitsSchema.safeParse({ okCodes, retries, delay }).success) {
     throw badInput(`${title}: okCodes, retries or delay is not valid`, {
       fix: 'give okCodes as a list of exit codes from 0 to 255, retries as a whole number, and delay as 0 to 86400 seconds',

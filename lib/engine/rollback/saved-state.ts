@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { asKonvergeError, isUnreachable } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
-import type { ScriptOptions, Writer } from '../../resources/contract.ts';
+import type { WriteOptions, Writer } from '../../resources/contract.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../../resources/exit-codes.ts';
 import { safePathErrors } from '../../resources/files/safe-path.ts';
 import { restorablePaths } from '../../resources/handlers/rollback.ts';
@@ -197,7 +197,7 @@ export class SavedState {
       this.#attempt,
       this.#sortEarlier().services.map(({ name }) => name),
     );
-    const options: ScriptOptions = { what: 'roll back', okCodes: [0, 1, goneExitCode], runsOnce: true };
+    const options: WriteOptions = { what: 'roll back', okCodes: [0, 1, goneExitCode], runsOnce: true };
 
     try {
       const result = await this.#write('the rollback', () =>

@@ -5,7 +5,7 @@ import { formerly } from '../../migrations/handler-keys.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { rootStateDir, statePath, statePaths } from '../../script/state-dir.ts';
 import { stopOnFailure } from '../../script/stop-on-failure.ts';
-import type { AnyResource, Ensurable, PriorChanges, Probe, Resource, ScriptOptions } from '../contract.ts';
+import type { AnyResource, Ensurable, PriorChanges, Probe, Resource, WriteOptions } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import { execution } from '../exec-options.ts';
 import { toActAs } from '../needs-root.ts';
@@ -102,7 +102,7 @@ export function onChange(name: string, options: OnChangeOptions): Resource<OnCha
         ...(marks.length === 0 ? [] : [sh`rm -f ${statePaths(marks)} || exit`]),
       );
 
-      const runOptions: ScriptOptions = { what: name, runsOnce: true };
+      const runOptions: WriteOptions = { what: name, runsOnce: true };
       if (typeof run === 'function') {
         await run();
         await host.run(record, runOptions);

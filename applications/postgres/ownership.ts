@@ -10,8 +10,8 @@ const firstUserId = 16_384;
  * Defines `object`. pg_shdepend has no rows for the first superuser. Extensions keep their owner, and the sequence of a
  * column follows its table.
  */
-const withObjects = `WITH owner AS (
-  SELECT d.oid AS database, datdba AS id, rolsuper FROM pg_database d JOIN pg_roles r ON r.oid = datdba WHERE datname = current_database()),
+const withObjects = (ownerId = 'datdba'): string => `WITH owner AS (
+  SELECT d.oid AS database, r.oid AS id, rolsuper FROM pg_database d JOIN pg_roles r ON r.oid = ${ownerId} WHERE datname = current_database()),
 owned (class, id) AS (
   SELECT classid, objid FROM pg_shdepend, owner WHERE dbid = database AND refobjid = id AND deptype = 'o'
   UNION SELECT tableoid, oid FROM pg_class, owner WHERE relowner = id AND relkind IN ('r', 'p', 'v', 'm', 'f', 'S')
@@ -29,12 +29,15 @@ export const ownedObjects = z.object({
   objects: z.array(z.string()),
 });
 
-export const selectOwnedObjects = `${withObjects}
+export const selectOwnedObjects = `${withObjects()}
 SELECT jsonb_build_object('owned', jsonb_build_object('isSuperuser', (SELECT rolsuper FROM owner), 'objects', ARRAY(
   SELECT CASE count(*) WHEN 1 THEN type || ' ' || min(identity) ELSE count(*) || ' ' || regexp_replace(type, 'y$', 'ie') || 's' END
   FROM object GROUP BY type ORDER BY type)));`;
 
 /** Returns psql's input that gives the objects to a user. It must run before the database gets its new owner. */
-export const transferObjects = (user: string): string => String.raw`${withObjects}
-SELECT format('ALTER %s %s OWNER TO %I', replace(replace(type, 'statistics object', 'statistics'), '-', ' '), identity, ${literal(user)})
+export const transferObjects = (user: string): string => transferBetween('datdba', literal(user));
+
+/** Takes SQL expressions for the id of the former owner, and for the name of the new one. */
+export const transferBetween = (fromId: string, toName: string): string => String.raw`${withObjects(fromId)}
+SELECT format('ALTER %s %s OWNER TO %I', replace(replace(type, 'statistics object', 'statistics'), '-', ' '), identity, ${toName})
 FROM object WHERE NOT (SELECT rolsuper FROM owner) \gexec`;

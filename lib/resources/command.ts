@@ -10,8 +10,8 @@ import {
   type Probe,
   type Resource,
   type RestartTrigger,
-  type WriteOptions,
   unnamedAction,
+  type WriteOptions,
   type Writer,
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';

@@ -12,11 +12,16 @@ Federated admin, File, Index, Insert, Lock tables, Process, Read_only admin, Ref
 Replication slave, Replication slave admin, Select, Set user, Show databases, Show view, Shutdown, Slave monitor, Super,
 Trigger, Update`;
 
+const emptyDatabase = answer({ contents: ['0\t0'] });
+
 /** By the kind of the resource. */
 export const mysqlOutputs: Readonly<Record<string, string>> = {
   mysqlUser: answer(),
   mysqlUserAbsent: answer(),
   mysqlDatabase: answer(),
+  mysqlMigrations: emptyDatabase,
+  mysqlDump: emptyDatabase,
+  mysqlRestore: emptyDatabase,
   mysqlDatabaseAbsent: answer(),
   mysqlGrant: answer({ account: ['0\t0'], known: privileges.split(/,\s/).map((name) => `${name}\t`) }),
   mysqlGrantAbsent: answer(),

@@ -6,6 +6,8 @@ const answer = (...rows: readonly object[]): string =>
     .map((row) => JSON.stringify(row))
     .join('\n');
 
+const emptyDatabase = answer({ hasTables: false, isLocked: false, migrations: null, restore: null });
+
 /** By the kind of the resource. */
 export const postgresOutputs: Readonly<Record<string, string>> = {
   postgresUser: answer({
@@ -23,6 +25,9 @@ export const postgresOutputs: Readonly<Record<string, string>> = {
   postgresDatabaseAbsent: answer(),
   postgresGrant: answer(),
   postgresGrantAbsent: answer(),
+  postgresMigrations: emptyDatabase,
+  postgresDump: emptyDatabase,
+  postgresRestore: emptyDatabase,
   postgresExtension: answer(),
   postgresExtensionAbsent: answer(),
   postgresSettings: '',

@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
@@ -100,6 +100,8 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
   return {
     flavor,
     folder,
+    /** The directory of the client. */
+    programs: dirname(client),
     socket,
     sql,
     /** For `sessionOn` and `converge`. */

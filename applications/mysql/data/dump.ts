@@ -8,7 +8,15 @@ export interface MysqlDumpOptions extends DumpOptions, MysqlServerOptions {}
 const findProgram = sh`command -v mariadb-dump || command -v mysqldump`;
 
 /** `--opt` overrides the option files, and gives the layout that `summarizeData` reads. */
-const dumpFlags = ['--opt', '--single-transaction', '--routines', '--events', '--triggers', '--hex-blob', '--no-tablespaces'];
+const dumpFlags = [
+  '--opt',
+  '--single-transaction',
+  '--routines',
+  '--events',
+  '--triggers',
+  '--hex-blob',
+  '--no-tablespaces',
+];
 
 const summarizeData = `/^LOCK TABLES / { table = substr($3, 2, length($3) - 2) }
 /^UNLOCK TABLES/ { table = "" }

@@ -118,7 +118,11 @@ UNION SELECT HEX('TABLE'), HEX(TABLE_NAME) ${fromTables(database)} AND TABLE_TYP
     ...(moves.length === 0 ? [] : [`CREATE DATABASE ${other}`, `RENAME TABLE ${moves.join(', ')}`]),
   ];
   const stdin = `${statements.join(';\n')};\n`;
-  await host.run(clientIn(database, options), { ...longRunning, stdin, what: 'move the tables of an unfinished restore' });
+  await host.run(clientIn(database, options), {
+    ...longRunning,
+    stdin,
+    what: 'move the tables of an unfinished restore',
+  });
 
   const note = `the tables of an unfinished restore of ${database} are now in the database ${other}; drop it unless a client has written to them`;
   if (moves.length > 0) host.note?.(note, 'restore-unfinished');
@@ -143,7 +147,10 @@ async function load({ host, database, options }: Target, dump: Dump): Promise<vo
 
 /** Another definer would give the object other rights, so only the author can choose one. */
 async function noteMissingDefiners(target: Target, dump: Dump): Promise<void> {
-  const definers = await select(target, selectPrograms(target.database, () => 'HEX(DEFINER), HEX(1)'));
+  const definers = await select(
+    target,
+    selectPrograms(target.database, () => 'HEX(DEFINER), HEX(1)'),
+  );
   const accounts = await select(target, "SELECT HEX(CONCAT(User, '@', Host)), HEX(1) FROM mysql.user");
   const missing = new Set(definers.map(([name]) => name)).difference(new Set(accounts.map(([name]) => name)));
   if (missing.size === 0) return;

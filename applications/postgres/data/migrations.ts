@@ -59,7 +59,10 @@ export function postgresMigrations(database: string, options: PostgresMigrations
       table,
       record(host, migrations) {
         const rows = migrations.map((migration) => `${insert(migration, 'clock_timestamp()')} ON CONFLICT DO NOTHING;`);
-        return host.run(sh`${client} -f -`, { stdin: `BEGIN;\n${rows.join('\n')}\nCOMMIT;\n`, what: 'record the baseline' });
+        return host.run(sh`${client} -f -`, {
+          stdin: `BEGIN;\n${rows.join('\n')}\nCOMMIT;\n`,
+          what: 'record the baseline',
+        });
       },
       prepare: (migration) => ({
         client: sh`${client} -c ${begin(migration)} -f - -c ${finish(migration)}`,

@@ -1,6 +1,7 @@
 import { asKonvergeError, type Resource, refused, type Script, sh, type Writer } from '../../../lib/index.ts';
 import { longRunning } from '../../shared/data/database.ts';
 import { type Dump, type RestoreOptions, restoreResource } from '../../shared/data/restore.ts';
+import { transferBetween } from '../ownership.ts';
 import type { PostgresServerOptions } from '../resource.ts';
 import { displayName, identifier, literal } from '../sql.ts';
 import { createRecords, databaseOf, hasTables, psqlIn, selectOwner, takeLock } from './contents.ts';
@@ -12,6 +13,8 @@ interface Restore {
   readonly database: string;
   readonly options: PostgresServerOptions;
   readonly dump: Dump;
+  /** The owner of the dumped database, as an SQL identifier. */
+  readonly formerOwner: string | undefined;
   /** The users that the dump names and the server lacks. They exist only within the transaction. */
   readonly missingUsers: Set<string>;
 }
@@ -29,8 +32,8 @@ export function postgresRestore(database: string, options: PostgresRestoreOption
   return restoreResource(
     databaseOf('postgresRestore', database, options),
     async ({ host }, dump) => {
-      const restore = { database, options, dump, missingUsers: new Set<string>() };
-      await checkArchive(host, restore);
+      const formerOwner = await readOwner(host, options, dump);
+      const restore = { database, options, dump, formerOwner, missingUsers: new Set<string>() };
       // Privileges come after the data, so a trial without the data finds the missing users sooner.
       await load(host, restore, { isTrial: true });
       await load(host, restore, { isTrial: false });
@@ -44,10 +47,19 @@ export function postgresRestore(database: string, options: PostgresRestoreOption
   );
 }
 
-async function checkArchive(host: Writer, { options, dump }: Restore): Promise<void> {
-  const list = sh`${asPostgres(options, sh`pg_restore --list`)} <${dump.path} >/dev/null`;
-  const { code, stderr } = await host.run(list, { okCodes: [0, 1], what: `read ${dump.name}`, reprobe: false });
-  if (code === 0) return;
+/** @throws Refused if pg_restore cannot read the dump */
+async function readOwner(host: Writer, options: PostgresServerOptions, dump: Dump): Promise<string | undefined> {
+  const pgRestore = (...flags: readonly string[]): Script =>
+    sh`${asPostgres(options, sh`pg_restore ${flags}`)} <${dump.path}`;
+  const script = sh`${pgRestore('--list')} >/dev/null || exit
+${pgRestore('--create', '--schema-only', '--file=-')} | sed -n 's/^ALTER DATABASE .* OWNER TO \(.*\);$//p'`;
+  const { code, stdout, stderr } = await host.run(script, {
+    okCodes: [0, 1],
+    what: `read ${dump.name}`,
+    reprobe: false,
+  });
+  if (code === 0) return /^.+/.exec(stdout.toString())?.[0];
+
   throw refused(`${dump.name} cannot be restored: ${stderr.toString().trim()}`, {
     fix: 'use a dump of postgresDump or of pg_dump --format=custom, and a server that is at least as new as its own',
   });
@@ -93,10 +105,11 @@ const begin = ({ missingUsers }: Restore): readonly string[] => [
   ...missingUsers.values().map((user) => `CREATE ROLE ${identifier(user)};`),
 ];
 
-const finish = ({ dump, missingUsers }: Restore): readonly string[] => [
+const finish = ({ dump, formerOwner, missingUsers }: Restore): readonly string[] => [
   'RESET ALL;',
   failIf(`NOT ${hasTables}`, 'the dump has no tables'),
   String.raw`SELECT (${selectOwner}) AS owner \gset`,
+  ...(formerOwner === undefined ? [] : [transferBetween(`to_regrole(${literal(formerOwner)})`, ":'owner'")]),
   ...missingUsers
     .values()
     .map(identifier)

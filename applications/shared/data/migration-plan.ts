@@ -93,7 +93,10 @@ function compareHistory(
     ...findOrderFault(records, pending),
   ];
   const isAhead = unknown.length > 0 && pending.length === 0;
-  return { faults, notes: isAhead ? [`the database has migrations that the project lacks: ${listNames(unknown)}`] : [] };
+  return {
+    faults,
+    notes: isAhead ? [`the database has migrations that the project lacks: ${listNames(unknown)}`] : [],
+  };
 }
 
 const editedFault = (edited: readonly MigrationRecord[]): Fault =>

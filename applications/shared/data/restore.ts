@@ -38,7 +38,7 @@ interface Source {
   readonly local?: ReturnType<typeof localFile>;
 }
 
-const uploadDir = '/var/cache/konverge/restore';
+const uploadDir = '/var/lib/konverge/restore';
 
 export function restoreResource(database: Database, restorer: Restorer, options: RestoreOptions): Resource<DataState> {
   const kind = `${database.prefix}Restore`;
@@ -98,7 +98,10 @@ function assessRestore({ prefix }: Database, source: Source, contents: Contents,
     return { changes: [], faults: [fault('restore-not-empty', { message, fix })] };
   }
 
-  const noFile = { message: `the host has no file ${path}`, fix: 'correct path, or use from for one on the controller' };
+  const noFile = {
+    message: `the host has no file ${path}`,
+    fix: 'correct path, or use from for one on the controller',
+  };
   return {
     changes: [
       ...(hasTables ? [{ path: 'move the tables of an unfinished restore to another database' }] : []),
@@ -117,7 +120,7 @@ async function withDump({ host }: Work, source: Source, use: (dump: Dump) => Pro
   }
 
   try {
-    const upload = sh`mkdir -p ${posix.dirname(uploadDir)} && umask 077 && mkdir -p ${uploadDir} && rm -f ${path} && cat >${path}`;
+    const upload = sh`umask 077 && mkdir -p ${uploadDir} && rm -f ${path} && cat >${path}`;
     await host.run(upload, { ...longRunning, runsOnce: false, stdin: local, what: `upload ${name}` });
     await use({ name, path, size: local.size });
   } finally {

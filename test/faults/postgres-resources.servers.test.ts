@@ -8,6 +8,8 @@ proves:
 import { expect, test } from 'vitest';
 import * as k from '../../entries/postgres.ts';
 import { secret, sh } from '../../lib/index.ts';
+import { startCluster } from '../applications/postgres/cluster.ts';
+import { expectRoleHistoryToMatch } from '../applications/postgres/role-sequences.ts';
 import { expectHistoriesToMatch } from '../applications/postgres/sequences.ts';
 import { builds, type Server, startServer } from '../applications/postgres/server.ts';
 import { installAnsibleWithCollections } from '../support/ansible.ts';
@@ -15,6 +17,10 @@ import { installAnsibleWithCollections } from '../support/ansible.ts';
 test.each(builds)('%s: many generated histories', async (build) => {
   await expectHistoriesToMatch(await startServer(build), 15);
 });
+
+test('many generated rules and settings on the second of two clusters', async () => {
+  await expectRoleHistoryToMatch(await startCluster({ isSecond: true }), 25);
+}, 1_200_000);
 
 const password = "it's $ecret";
 const inShop = { login_db: 'shop' };
@@ -40,6 +46,10 @@ const stages = [
       { postgresql_user: { name: 'admin', role_attr_flags: 'CREATEDB,REPLICATION' } },
       { postgresql_db: { name: 'shop', owner: 'shop' } },
       { postgresql_db: { name: 'old', encoding: 'LATIN1', template: 'template0' } },
+      // konverge closes a new database by itself.
+      ...['shop', 'old'].map((name) => ({
+        postgresql_privs: { login_db: name, role: 'PUBLIC', type: 'database', privs: 'CONNECT', state: 'absent' },
+      })),
       { postgresql_ext: { ...inShop, name: 'pg_trgm' } },
     ],
     resources: () => [

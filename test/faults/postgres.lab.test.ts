@@ -61,7 +61,7 @@ test('a setting or rule that a reload applies does not restart the server', () =
   expect(logIn(`SHOW work_mem; SHOW log_line_prefix; SHOW jit`)).toBe(`16MB\n${text}\noff`);
   expect(logIn('TABLE orders', 'reports')).toBe('42');
   expect(ssh(host, `PGSSLMODE=disable psql -w -h ${address} -U reports shop 2>&1 || :`)).toMatch(
-    'no pg_hba.conf entry',
+    'pg_hba.conf rejects connection',
   );
 
   converge({ access: [] });

@@ -137,7 +137,7 @@ export const samples = {
   postgresExtensionAbsent: [['demo', { database: 'demo' }]],
   postgresGrant: [['ada', { database: 'demo', schema: 'demo', access: 'read', futureTablesOf: ['bob'] }]],
   postgresGrantAbsent: [['ada', { database: 'demo', schema: 'demo' }]],
-  postgresUser: [['ada', { password: secret('example') }]],
+  postgresUser: [['ada', { password: secret('example'), memberOf: ['staff'] }]],
   postgresUserAbsent: [['ada', {}]],
   precondition: [['demo', 'demo', { probe: { script: sh`:`, parse: String, key: 'demo' }, refuse: () => undefined }]],
   reboot: [[{ once: 'demo' }]],

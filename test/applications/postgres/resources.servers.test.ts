@@ -10,11 +10,10 @@ import {
   postgresUserAbsent,
 } from '../../../entries/postgres.ts';
 import { ensureAll } from '../../../lib/engine/ensure.ts';
-import { type AnyResource, secret, sh } from '../../../lib/index.ts';
-import { expectChanges } from '../../lib/resources/interrupt.ts';
+import { type AnyResource, command, secret, sh } from '../../../lib/index.ts';
 import { converge, sessionOn } from '../../support/resource-harness.ts';
 import { expectHistoriesToMatch } from './sequences.ts';
-import { builds, dataDir, logFile, type Server, startServer } from './server.ts';
+import { builds, dataDir, expectServerChanges, logFile, type Server, startServer } from './server.ts';
 
 const password = "it's $ecret";
 const shop = { user: 'shop', password, database: 'shop' };
@@ -59,17 +58,17 @@ test.each(builds)('%s: passwords', async (build) => {
 
   await server.sql(`SET password_encryption = md5; ALTER ROLE ada PASSWORD 'first'`);
   expect(await server.logIn({ user: 'ada', password: 'first' })).toMatch('authentication failed');
-  await expectChanges(server, declare('first'), ['replace the MD5 password']);
+  await expectServerChanges(server, declare('first'), ['replace the MD5 password']);
   expect(await server.logIn({ user: 'ada', password: 'first' })).toBe('logged in');
 
-  await expectChanges(server, declare('second'), ['set password']);
+  await expectServerChanges(server, declare('second'), ['set password']);
   expect(await server.logIn({ user: 'ada', password: 'first' })).toMatch('authentication failed');
 
-  await expectChanges(server, postgresUser('ada', { replication: true, superuser: true }), [
+  await expectServerChanges(server, postgresUser('ada', { replication: true, superuser: true }), [
     'replication false true',
     'superuser false true',
   ]);
-  await expectChanges(server, postgresUser('ada', { superuser: false }), ['superuser true false']);
+  await expectServerChanges(server, postgresUser('ada', { replication: true }), ['superuser true false']);
   const attributes = 'SELECT rolreplication, rolsuper FROM pg_roles WHERE rolname = user';
   expect(await server.logIn({ user: 'ada', password: 'second' }, attributes)).toBe('t|f');
 });
@@ -103,7 +102,7 @@ test.each(builds)('%s: grants', async (build) => {
     'shop',
   );
   expect(await server.logIn(reports, 'DELETE FROM orders')).toBe('');
-  await expectChanges(server, postgresGrant('reports', read), ['revoke DELETE on table public.orders']);
+  await expectServerChanges(server, postgresGrant('reports', read), ['revoke DELETE on table public.orders']);
   expect(await server.logIn(reports, 'DELETE FROM orders')).toMatch('permission denied');
 
   // CONNECT stays until the grant of the last schema is gone.
@@ -124,9 +123,9 @@ test('databases and extensions', async () => {
   const server = await startServer('Debian', 'SQL_ASCII');
   await server.ensure(postgresUser('ü', { password: secret(password) }));
 
-  await expectChanges(server, postgresDatabase('shop'), ['create database', 'encoding UTF8']);
-  await server.sql('CREATE TABLE orders AS SELECT 1', 'shop');
-  await expectChanges(server, postgresDatabase('shop', { owner: 'ü', encoding: 'utf-8' }), ['owner postgres ü']);
+  await expectServerChanges(server, postgresDatabase('shop'), ['create database', 'encoding UTF8']);
+  await server.sql('CREATE TABLE orders AS SELECT 1; ALTER TABLE orders OWNER TO "ü"', 'shop');
+  await expectServerChanges(server, postgresDatabase('shop', { owner: 'ü', encoding: 'utf-8' }), ['owner postgres ü']);
   await expect(server.ensure(postgresDatabase('shop', { encoding: 'LATIN1' }))).rejects.toThrow(
     'has the encoding UTF8',
   );
@@ -142,20 +141,20 @@ test('databases and extensions', async () => {
   // The settings of a database do not reach our session.
   await server.sql(`ALTER DATABASE shop SET default_transaction_read_only = on; ALTER DATABASE shop SET role = "ü"`);
   const inShop = { database: 'shop' };
-  await expectChanges(server, postgresExtension('pg_buffercache', inShop), ['create extension']);
+  await expectServerChanges(server, postgresExtension('pg_buffercache', inShop), ['create extension']);
   await server.sql('ALTER DATABASE shop RESET ALL');
   await server.sql('CREATE VIEW buffers AS TABLE public.pg_buffercache', 'shop');
   await expect(server.ensure(postgresExtensionAbsent('pg_buffercache', inShop))).rejects.toMatchObject({
     code: 'CommandFailed',
   });
   await server.sql('DROP VIEW buffers', 'shop');
-  await expectChanges(server, postgresExtensionAbsent('pg_buffercache', inShop), ['drop extension']);
+  await expectServerChanges(server, postgresExtensionAbsent('pg_buffercache', inShop), ['drop extension']);
   await expect(server.ensure(postgresExtension('nothing', inShop))).rejects.toThrow('not installed on the host');
 
   await server.sql('ALTER DATABASE shop ALLOW_CONNECTIONS false');
   await expect(dryRun(server, postgresExtensionAbsent('plpgsql', inShop))).rejects.toThrow('not currently accepting');
 
-  await expectChanges(server, postgresDatabaseAbsent('shop'), ['drop database with its data']);
+  await expectServerChanges(server, postgresDatabaseAbsent('shop'), ['drop database with its data']);
   expect(await server.check(postgresExtensionAbsent('plpgsql', inShop))).toEqual([]);
   expect(await server.check(postgresGrantAbsent('ü', inShop))).toEqual([]);
 });
@@ -166,11 +165,15 @@ test('a dry run, one round trip, a server that is down, and a standby', async ()
   const [, , database] = resources;
   const grant = postgresGrant('reports', read);
 
-  // What is missing is certain after its own resource, possible after another change, and otherwise an error.
-  expect(await dryRun(server, grant, resources)).toEqual([{ path: 'grant read access' }]);
-  expect(await dryRun(server, grant, resources.slice(0, 2))).toEqual([
-    { path: 'grant read access', dependsOn: 'postgresDatabase shop' },
-  ]);
+  // What is missing is certain after its own resource, possible after a command, and otherwise an error.
+  const changes = [{ path: 'grant read access' }, { path: 'server', to: `port ${server.port}`, isDetail: true }];
+  const missing = 'the database shop does not exist, and nothing earlier declares it';
+  const restore = command('restore', { run: sh`true`, unless: sh`false` });
+  expect(await dryRun(server, grant, resources)).toEqual(changes);
+  expect(await dryRun(server, grant, [restore, ...resources.slice(0, 2)])).toEqual(
+    changes.map((change) => ({ ...change, dependsOn: `command restore, because ${missing}` })),
+  );
+  await expect(dryRun(server, grant, resources.slice(0, 2))).rejects.toThrow(missing);
   await expect(dryRun(server, database)).rejects.toThrow('the user shop does not exist');
   await expect(server.ensure(database)).rejects.toThrow('the user shop does not exist');
 

@@ -19,6 +19,9 @@ test.each([
   ['later runs need postgres', () => k.postgresUserAbsent('postgres')],
   ['the server needs template1', () => k.postgresDatabaseAbsent('template1')],
   ['superuser is not a boolean', () => k.postgresUser('ada', { superuser: 'no' })],
+  ['a member of itself', () => k.postgresUser('ada', { memberOf: ['staff', 'ada'] })],
+  ["memberOf: '' is not a valid PostgreSQL name", () => k.postgresUser('ada', { memberOf: '' })],
+  ['transferObjects is not a boolean', () => k.postgresDatabase('shop', { transferObjects: 'no' })],
   ['is not a port', () => k.postgresUser('ada', { port: 0 })],
   ['is not a secret', () => k.postgresUser('ada', { password: 'plain' })],
   ['is empty', () => k.postgresUser('ada', { password: secret('') })],
@@ -118,6 +121,7 @@ test("the role names the cluster of the host's distribution, and quotes settings
     String.raw`app.text = 'it''s \\n'`,
   );
   expect(plannedContent(plan, '/etc/postgresql/16/main/pg_hba.conf').match(/^host.*/gm)).toEqual([
+    'hostnossl all "replication" 192.0.2.0/24 reject',
     'host "a ""b"" #" "+admins" 192.0.2.5/32 scram-sha-256',
     'host "a ""b"" #" "+admins" 2001:db8::1/128 scram-sha-256',
     'hostssl all "replication" 192.0.2.0/24 scram-sha-256',
@@ -129,6 +133,8 @@ test.each([
   { settings: { work_mem: '1MB\nfsync = off' } },
   { access: [{ database: '/.*', user: 'ada', from: ['192.0.2.5'] }] },
   { access: [{ database: 'shop', user: 'ada', from: ['192.0.2.5 trust'] }] },
+  { access: [{ database: 'shop', user: 'ada', from: ['0.0.0.0'] }] },
+  { access: [{ database: 'shop', user: 'ada', from: ['::ffff:192.0.2.5'] }] },
 ])('the role refuses %j', async (vars) => {
   await expect(planRole(k.postgres(vars))).rejects.toMatchObject({ code: 'BadInput' });
 });

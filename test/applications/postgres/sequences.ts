@@ -5,7 +5,7 @@ import { assert, expect } from 'vitest';
 import * as postgres from '../../../entries/postgres.ts';
 import { type AnyResource, secret, sh } from '../../../lib/index.ts';
 import { seed } from '../../fuzz/property.ts';
-import { logFile, type Server } from './server.ts';
+import type { RunningServer } from './server.ts';
 
 const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
@@ -33,7 +33,7 @@ const steps = fc.oneof(
       future: fc.boolean(),
     }),
   },
-  fc.record({ do: fc.constantFrom('revoke', 'drop user', 'manual grant'), user: index }),
+  fc.record({ do: fc.constantFrom('revoke', 'drop user', 'manual grant', 'manual superuser'), user: index }),
 );
 
 const history = fc.record({
@@ -49,6 +49,8 @@ const abilities = {
   all: ['select', 'insert', 'update', 'delete', 'truncate'],
 } as const;
 
+const selectCreatedb = "SELECT 'can createdb' FROM pg_roles WHERE rolname = user AND rolcreatedb;";
+
 interface Model {
   password: string;
   login: boolean;
@@ -57,13 +59,18 @@ interface Model {
   future: boolean;
 }
 
-/** Runs `count` histories on one server, each with names of its own. */
-export async function expectHistoriesToMatch(server: Server, count: number): Promise<void> {
+/** Runs `count` histories on one server, each with names of its own. `at` selects it, if the host has several. */
+export async function expectHistoriesToMatch(
+  server: RunningServer,
+  count: number,
+  at: postgres.PostgresServerOptions = {},
+): Promise<void> {
+  const { logFile } = server;
   // It records the arguments and the environment of each call, and runs the real program.
   await server.stub('runuser', `{ echo "$@"; env; } >>"$MEMORY/calls"; exec /usr/sbin/runuser "$@"`);
 
   for (const [run, sample] of (await fc.sample(history, { seed, numRuns: count })).entries()) {
-    await checkHistory(server, run, sample).catch((cause: unknown) => {
+    await checkHistory(server, at, run, sample).catch((cause: unknown) => {
       throw new Error(`seed ${seed}: ${JSON.stringify(sample)}`, { cause });
     });
   }
@@ -76,7 +83,8 @@ export async function expectHistoriesToMatch(server: Server, count: number): Pro
 }
 
 async function checkHistory(
-  server: Server,
+  server: RunningServer,
+  at: postgres.PostgresServerOptions,
   run: number,
   sample: typeof history extends fc.Arbitrary<infer T> ? T : never,
 ) {
@@ -92,13 +100,16 @@ async function checkHistory(
 
   async function declareUser(user: string, options: Pick<Model, 'password' | 'login' | 'createdb'>) {
     const { password, login, createdb } = options;
-    await converge(postgres.postgresUser(user, { password: secret(password), login, createdb }));
-    models.set(user, { access: 'none', future: false, ...models.get(user), password, login, createdb });
+    await converge(postgres.postgresUser(user, { ...at, password: secret(password), login, createdb }));
+    models.set(
+      user,
+      Object.assign(models.get(user) ?? { access: 'none', future: false }, { password, login, createdb }),
+    );
   }
 
   const [existing, later] = [table, 'later'].map((name) => `${quote(schema)}.${quote(name)}`);
-  await converge(postgres.postgresUser(owner, { password: secret(sample.password) }));
-  await converge(postgres.postgresDatabase(database, { owner }));
+  await converge(postgres.postgresUser(owner, { ...at, password: secret(sample.password) }));
+  await converge(postgres.postgresDatabase(database, { ...at, owner }));
   expect(
     await server.logIn(asOwner, `CREATE SCHEMA ${quote(schema)}; CREATE TABLE ${existing} (id serial, n int);`),
   ).toBe('');
@@ -107,6 +118,11 @@ async function checkHistory(
     const model = models.get(user);
     const login = { user, password: model?.password ?? sample.password, database };
     if (model?.login !== true) return expect(await server.logIn(login)).toMatch(/FATAL/);
+    if (model.access === 'none') {
+      const rights = await server.logIn({ ...login, database: 'postgres' }, selectCreatedb);
+      expect(rights).toBe(model.createdb ? 'can createdb' : '');
+      return expect(await server.logIn(login)).toMatch(/FATAL: +permission denied for database/);
+    }
 
     expect(await server.logIn(asOwner, `CREATE TABLE ${later} (id serial, n int);`)).toBe('');
     const tries = Object.entries({ existing, later }).flatMap(([key, name]) => [
@@ -118,10 +134,7 @@ async function checkHistory(
     ]);
     tries.push(['create', `CREATE TABLE ${quote(schema)}.own ()`]);
     const script = tries.map(([label, sql]) => `BEGIN; ${sql}; SELECT 'can ${label}'; ROLLBACK;`).join('\n');
-    const output = await server.logIn(
-      login,
-      `${script} SELECT 'can createdb' FROM pg_roles WHERE rolname = user AND rolcreatedb;`,
-    );
+    const output = await server.logIn(login, `${script} ${selectCreatedb}`);
     expect(await server.logIn(asOwner, `DROP TABLE ${later};`)).toBe('');
 
     expect(output).not.toMatch(/FATAL/);
@@ -141,24 +154,29 @@ async function checkHistory(
     const model = models.get(user);
     assert(model !== undefined);
     if (step.do === 'manual grant') await server.sql(`GRANT ALL ON ${existing} TO ${quote(user)}`, database);
+    if (step.do === 'manual superuser') {
+      await server.sql(`ALTER ROLE ${quote(user)} SUPERUSER; GRANT pg_write_all_data TO ${quote(user)}`);
+      await declareUser(user, model);
+    }
     if (step.do === 'grant') Object.assign(model, { access: step.access, future: step.future });
     if (step.do === 'revoke' || step.do === 'drop user') Object.assign(model, { access: 'none', future: false });
 
     const { access, future } = model;
     await converge(
       access === 'none'
-        ? postgres.postgresGrantAbsent(user, { database, schema })
-        : postgres.postgresGrant(user, { database, schema, access, futureTablesOf: future ? owner : [] }),
+        ? postgres.postgresGrantAbsent(user, { ...at, database, schema })
+        : postgres.postgresGrant(user, { ...at, database, schema, access, futureTablesOf: future ? owner : [] }),
     );
     if (step.do === 'drop user') {
-      await converge(postgres.postgresUserAbsent(user));
+      await converge(postgres.postgresUserAbsent(user, at));
       models.delete(user);
     }
 
     await expectAbilities(user);
   }
 
+  await server.restart();
   for (const user of users) await expectAbilities(user);
-  await converge(postgres.postgresDatabaseAbsent(database));
+  await converge(postgres.postgresDatabaseAbsent(database, at));
   expect(await server.logIn(asOwner)).toMatch(/does not exist/);
 }

@@ -3,13 +3,14 @@
 import { randomInt } from 'node:crypto';
 import { readdirSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
-import { sh } from '../../../lib/index.ts';
+import { type AnyResource, sh } from '../../../lib/index.ts';
+import { expectChanges } from '../../lib/resources/interrupt.ts';
 import type { Machine } from '../../lib/resources/machine.ts';
 import { machine } from '../../lib/resources/machine.ts';
 import { machineWithOwnNetwork } from '../../lib/resources/own-network.ts';
 import { condaEnvironment } from '../../support/conda.ts';
 import { requireTier } from '../../support/require-tier.ts';
-import { runOn } from '../../support/resource-harness.ts';
+import { type RunEnvironment, runOn } from '../../support/resource-harness.ts';
 
 export const builds = ['Debian', 'conda-forge'] as const;
 export type Build = (typeof builds)[number];
@@ -25,15 +26,26 @@ export interface Login {
   readonly user: string;
   readonly password: string;
   readonly database?: string;
+  /** Default: 127.0.0.1. */
+  readonly address?: string;
+  readonly sslmode?: string;
 }
 
-export interface Server extends Machine {
-  readonly port: number;
-  readonly programs: string;
+interface Clients {
   /** Runs SQL as the superuser. */
   sql(text: string, database?: string): Promise<string>;
   /** Logs in over TCP with a password, and runs the SQL. Returns the output with the errors, and goes on after one. */
   logIn(login: Login, text?: string): Promise<string>;
+}
+
+export interface RunningServer extends Machine, Clients {
+  readonly port: number;
+  readonly logFile: string;
+  restart(): Promise<unknown>;
+}
+
+export interface Server extends RunningServer {
+  readonly programs: string;
   control(...args: readonly string[]): Promise<string>;
 }
 
@@ -60,22 +72,36 @@ printf '%s\n' 'fsync = off' 'log_statement = all' >>${dataDir}/postgresql.conf`)
     await control('stop', '-m', 'immediate').catch(() => '');
   });
 
+  return { ...host, ...clientsOf(environment), port, programs, logFile, control, restart: () => control('restart') };
+}
+
+/** Like `expectChanges`. The last change names the server. */
+export const expectServerChanges = (server: Server, resource: AnyResource, changes: readonly string[]): Promise<void> =>
+  expectChanges(server, resource, [...changes, `server port ${server.port}`]);
+
+/** The environment's PGPORT selects the server. */
+export function clientsOf(environment: RunEnvironment): Clients {
   const client = sh`psql -X -qAt`;
   return {
-    ...host,
-    port,
-    programs,
-    control,
     async sql(text, database = 'postgres') {
       const script = sh`PGCLIENTENCODING=UTF8 PGDATABASE=${database} runuser -u postgres -- ${client} -v ON_ERROR_STOP=1`;
       const { code, stdout, stderr } = await runOn('dash', script, environment, text);
       if (code !== 0) throw new Error(`${text}: ${stderr.toString()}`);
       return stdout.toString().trim();
     },
-    async logIn({ user, password, database = 'postgres' }, text = "SELECT 'logged in'") {
-      const variables = { PGUSER: user, PGPASSWORD: password, PGDATABASE: database, PGCLIENTENCODING: 'UTF8' };
+    async logIn(
+      { user, password, database = 'postgres', address = '127.0.0.1', sslmode = 'prefer' },
+      text = "SELECT 'logged in'",
+    ) {
+      const variables = {
+        PGUSER: user,
+        PGPASSWORD: password,
+        PGDATABASE: database,
+        PGSSLMODE: sslmode,
+        PGCLIENTENCODING: 'UTF8',
+      };
       const login = { ...environment, env: { ...environment.env, ...variables } };
-      return (await runOn('dash', sh`${client} -w -h 127.0.0.1 2>&1`, login, text)).stdout.toString().trim();
+      return (await runOn('dash', sh`${client} -w -h ${address} 2>&1`, login, text)).stdout.toString().trim();
     },
   };
 }

@@ -6,6 +6,8 @@ import { documented, isIdentity, type Walks } from './walk.ts';
 
 const psql = sh`runuser -u postgres -- psql -XAt`;
 
+const selectMembers = 'SELECT member::regrole::text, roleid::regrole::text FROM pg_auth_members ORDER BY 1, 2';
+
 const onPostgres = {
   async host() {
     const host = await machine();
@@ -13,17 +15,18 @@ const onPostgres = {
     return host;
   },
   prepare: sh`${psql} -c 'CREATE USER bob; CREATE USER eve; CREATE TABLE orders (id serial)'`,
-  observe: sh`${psql} -c '\du' -c '\l' -c '\dn+' -c '\dp' -c '\ddp'`,
+  observe: sh`${psql} -c '\du' -c ${selectMembers} -c '\l' -c '\dn+' -c '\dp' -c '\ddp'`,
 };
 
 const unsetStays = documented(
   /ada|shop/,
-  'an option that is left out changes nothing about an existing user or database',
+  '`login`, `owner` and the membership of an ordinary role stay if they are left out',
 );
 const attribute = (name: string, to: boolean) => [
   { with: { [name]: !to }, to },
   { to, back: unsetStays },
 ];
+const right = (name: string) => [{ with: { [name]: false }, to: true }, { to: true }];
 const onlyIdentity = 'its options are a part of its id';
 
 export const postgresWalks: Walks = {
@@ -34,9 +37,12 @@ export const postgresWalks: Walks = {
       port: isIdentity,
       password: 'its hash has a random salt; the tests in test/applications/postgres change it and log in',
       login: attribute('login', false),
-      createdb: attribute('createdb', true),
-      replication: attribute('replication', true),
-      superuser: attribute('superuser', true),
+      memberOf: [{ with: { memberOf: 'bob' }, to: ['eve'] }, { to: 'pg_monitor' }, { to: 'bob', back: unsetStays }],
+      createdb: right('createdb'),
+      createrole: right('createrole'),
+      replication: right('replication'),
+      bypassrls: right('bypassrls'),
+      superuser: right('superuser'),
     },
   },
   postgresDatabase: {
@@ -48,6 +54,8 @@ export const postgresWalks: Walks = {
         { with: { owner: 'bob' }, to: 'eve' },
         { to: 'eve', back: unsetStays },
       ],
+      transferObjects:
+        'it only acts when the owner changes; test/applications/postgres/access.servers.test.ts does that',
       encoding: { with: { encoding: 'UTF8' }, to: 'LATIN1', both: { error: /cannot be changed/ } },
     },
   },

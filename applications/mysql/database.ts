@@ -1,12 +1,14 @@
 import { badInput, type Resource } from '../../lib/index.ts';
+import { type DatabaseGrant, describeGrant, isPublic, listMatching, matchingQuery } from './database-access.ts';
 import { checkName, equals, identifier, storedName } from './names.ts';
-import { noChanges, onServer, serverResource } from './resource.ts';
+import { noChanges, onServer, type Plan, serverResource } from './resource.ts';
 import type { MysqlServerOptions } from './server.ts';
+import { defineServerSubject } from './subjects.ts';
 
 export interface MysqlDatabaseOptions extends MysqlServerOptions {
   /** The default for new tables. Default: that of `collation`, or else `utf8mb4` for a new database. */
   readonly charset?: string;
-  /** The default for new tables, such as `utf8mb4_bin`. Default: the server's choice for the charset. */
+  /** The default for new tables, such as `utf8mb4_bin`. Default: `collation_server` if it fits the charset, or else the charset's own. */
   readonly collation?: string;
 }
 
@@ -36,16 +38,23 @@ export function mysqlDatabase(name: string, options: MysqlDatabaseOptions = {}):
     kind: 'mysqlDatabase',
     id: onServer(name, options),
     options,
-    queries: { database: databaseQuery(name), desired: `SELECT CHARSET(${sample}), COLLATION(${sample})` },
+    details: { database: name },
+    queries: {
+      database: databaseQuery(name),
+      desired: `SELECT CHARSET(${sample}), COLLATION(${sample})`,
+      defaults: 'SELECT @@global.character_set_server, @@global.collation_server',
+      matching: matchingQuery(name),
+    },
     plan(server) {
       const [current] = server.rows('database');
       const [desired = []] = server.rows('desired');
-      const definition = `${identifier(name)} CHARACTER SET ${charset}${collate}`;
+      const [serverCharset, serverCollation] = server.rows('defaults')[0] ?? [];
+      // CHARACTER SET alone selects the collation of the charset, and not that of the server.
+      const inherited =
+        serverCollation !== undefined && serverCharset === desired[0] ? ` COLLATE ${identifier(serverCollation)}` : '';
+      const definition = `${identifier(name)} CHARACTER SET ${charset}${collate || inherited}`;
       if (current === undefined)
-        return {
-          changes: [{ path: 'create database' }],
-          statements: () => [`CREATE DATABASE IF NOT EXISTS ${definition}`],
-        };
+        return planCreation(definition, listMatching(server), onServer('anonymous users', options));
 
       const changes = [
         ...(declared === undefined ? [] : [{ path: 'charset of new tables', from: current[0], to: desired[0] }]),
@@ -57,6 +66,31 @@ export function mysqlDatabase(name: string, options: MysqlDatabaseOptions = {}):
       };
     },
   });
+}
+
+defineServerSubject('mysqlDatabase', {
+  removeAfter: ['mysqlGrant'],
+  select: ({ database = '' }) => databaseQuery(database),
+});
+
+/** A grant on a pattern, or on a former database of this name, applies to the new one at once. */
+function planCreation(definition: string, grants: readonly DatabaseGrant[], anonymousId: string): Plan {
+  const forEveryone = grants.filter((grant) => grant.user === '' || isPublic(grant));
+
+  return {
+    changes: [
+      { path: 'create database' },
+      ...grants
+        .filter((grant) => !forEveryone.includes(grant))
+        .map((grant) => ({ path: `open it through ${describeGrant(grant)}`, isDetail: true })),
+    ],
+    statements: () => [`CREATE DATABASE IF NOT EXISTS ${definition}`],
+    unmet: forEveryone.map((grant) => ({
+      step: isPublic(grant) ? 'REVOKE' : `mysqlUserAbsent ${anonymousId}`,
+      message: `every user could use the new database, through ${describeGrant(grant)}`,
+      fix: `${isPublic(grant) ? 'revoke that grant on the server' : "ensure mysqlUserAbsent('') first"}, or choose another name`,
+    })),
+  };
 }
 
 /**
@@ -86,5 +120,5 @@ export function mysqlDatabaseAbsent(name: string, options: MysqlServerOptions = 
   });
 }
 
-const databaseQuery = (name: string): string =>
+export const databaseQuery = (name: string): string =>
   `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE ${equals('SCHEMA_NAME', storedName(name))}`;

@@ -12,5 +12,5 @@ $4 == "00010000" && ("socket:[" $7 "]") in own && $NF !~ /mysqlx[^\/]*$/ { print
  */
 export const listInstances: Script = sh`for process in $(grep -lsxE 'mariadbd|mysqld' /proc/[0-9]*/comm | sed 's|/comm$||'); do
   [ "$process/root/etc" -ef /etc ] && grep -qsE '^Uid:.[0-9]{1,3}[^0-9]' "$process/status" || continue
-  { echo; ls -l "$process/fd" 2>/dev/null; } | awk ${printSocket} - /proc/net/unix
+  { echo; ls -l "$process/fd" 2>/dev/null; } | awk ${printSocket} - "$process/net/unix"
 done`;

@@ -10,6 +10,9 @@ export const equals = (column: string, value: string): string => `CAST(${column}
 
 export const text = (value: string): string => `_utf8mb4 X'${Buffer.from(value).toString('hex')}'`;
 
+/** The client prints any other column with escapes of its own, so a query selects a name with `HEX`. */
+export const fromHex = (column = ''): string => Buffer.from(column, 'hex').toString();
+
 /** The name of a database as the server stores it. */
 export const storedName = (name: string): string =>
   `IF(@@lower_case_table_names = 1, LOWER(${text(name)}), ${text(name)})`;
@@ -25,7 +28,7 @@ export function checkName(what: string, name: string, maxLength = 64): void {
 }
 
 export interface MysqlAccountOptions extends MysqlServerOptions {
-  /** Where the user connects from: a name, an address or a pattern such as `10.0.%`. Default: `localhost`. */
+  /** Where the user connects from: a name, an address, an address with a netmask, or a pattern such as `10.0.%`. Default: `localhost`. */
   readonly host?: string;
 }
 
@@ -37,8 +40,6 @@ export interface Account {
   readonly sql: string;
   /** Selects the account's row in the schema `mysql`. */
   readonly where: string;
-  /** Whether konverge logs in as this account. */
-  readonly isCurrent: string;
 }
 
 /** The empty name is that of the anonymous user. @throws BadInput */
@@ -58,6 +59,5 @@ export function toAccount(name: string, givenHost = 'localhost', { mayBeAnonymou
     id: `${name}@${host}`,
     sql: `${identifier(name)}@${identifier(host)}`,
     where: `${equals('User', text(name))} AND ${equals('Host', text(host))}`,
-    isCurrent: equals('CURRENT_USER()', text(`${name}@${host}`)),
   };
 }

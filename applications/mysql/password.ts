@@ -1,11 +1,12 @@
 // The hashes that the servers store. A password itself would reach their logs and the binary log.
 
-import { createHash, randomBytes } from 'node:crypto';
-import { shaCrypt, z } from '../../lib/index.ts';
+import { createHash, pbkdf2Sync, randomBytes } from 'node:crypto';
+import { shaCrypt } from '../../lib/index.ts';
 
-interface PasswordScheme {
+export interface PasswordScheme {
   readonly plugin: string;
   hash(password: string): string;
+  /** Whether the password logs in with this hash. */
   matches(password: string, stored: Buffer): boolean;
 }
 
@@ -19,36 +20,43 @@ export const nativePassword: PasswordScheme = {
   matches: (password, stored) => stored.toString().toUpperCase() === nativeHash(password),
 };
 
-/** MySQL's default: `$A$`, the thousands of rounds in hex, `$`, 20 bytes of salt and the SHA-256 crypt. */
-export const cachingSha2Password: PasswordScheme = {
-  plugin: 'caching_sha2_password',
-  hash(password) {
-    const salt = randomBytes(15).toString('base64');
-    return `$A$005$${salt}${shaCrypt('sha256', password, Buffer.from(salt), 5000)}`;
-  },
-  matches(password, stored) {
-    const [, thousands, salt, digest] = /^\$A\$([\dA-F]{3})\$(.{20})(.{43})$/s.exec(stored.toString('latin1')) ?? [];
-    if (thousands === undefined || salt === undefined) return false;
+const digestOf = (format: string, password: string, salt: Buffer, rounds: number): string =>
+  format === 'B'
+    ? pbkdf2Sync(password, salt, rounds, 64, 'sha512').toString('base64')
+    : shaCrypt('sha256', password, salt, rounds);
 
-    return shaCrypt('sha256', password, Buffer.from(salt, 'latin1'), 1000 * Number.parseInt(thousands, 16)) === digest;
-  },
-};
+/**
+ * MySQL's default, as the server's variables configure it. A hash is `$A$` for SHA-256 crypt or `$B$` for PBKDF2, the
+ * thousands of rounds in hex, `$`, 20 bytes of salt and the digest.
+ */
+export function cachingSha2Password(variables: ReadonlyMap<string, string>): PasswordScheme {
+  const setting = (name: string): string | undefined => variables.get(`caching_sha2_password_${name}`);
+  const ownFormat = setting('storage_format') === 'PBKDF2_SHA512' ? 'B' : 'A';
+  const ownThousands = Math.floor(Number(setting('digest_rounds') ?? 5000) / 1000);
 
-/** A way to log in. */
-interface Method {
-  readonly plugin: string;
-  readonly stored: Buffer;
+  return {
+    plugin: 'caching_sha2_password',
+    hash(password) {
+      const salt = randomBytes(15).toString('base64');
+      const count = ownThousands.toString(16).toUpperCase().padStart(3, '0');
+      return `$${ownFormat}$${count}$${salt}${digestOf(ownFormat, password, Buffer.from(salt), 1000 * ownThousands)}`;
+    },
+    matches(password, stored) {
+      const parts = /^\$([AB])\$(?!000)([\dA-F]{3})\$(.{20})(.+)$/s.exec(stored.toString('latin1'));
+      if (parts === null) return false;
+
+      const [, format = '', thousands = '', salt = '', digest] = parts;
+      // The user would have to change the password after the login.
+      if (format !== ownFormat && setting('enforce_storage_format') === 'ON') return false;
+      return digestOf(format, password, Buffer.from(salt, 'latin1'), 1000 * Number.parseInt(thousands, 16)) === digest;
+    },
+  };
 }
 
-const methodSchema = z.object({ plugin: z.string().optional(), authentication_string: z.string().optional() });
-const privSchema = methodSchema.extend({ auth_or: z.array(methodSchema).default([{}]) });
-
-/** Parses MariaDB's `mysql.global_priv.Priv`. An empty entry of `auth_or` stands for the method at the top level. */
-export function parseMethods(json: Buffer): readonly Method[] {
-  const priv = privSchema.parse(JSON.parse(json.toString()));
-  return priv.auth_or
-    .map((entry) => (entry.plugin === undefined ? priv : entry))
-    .map(({ plugin = '', authentication_string = '' }) => ({ plugin, stored: Buffer.from(authentication_string) }));
+/** A way to log in. */
+export interface Method {
+  readonly plugin: string;
+  readonly stored: Buffer;
 }
 
 export const formatMethod = ({ plugin, stored }: Method): string =>

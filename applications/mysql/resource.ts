@@ -2,16 +2,33 @@
 
 import { inspect } from 'node:util';
 import {
+  type AnyResource,
   type Change,
   type Diagnostic,
   type Fault,
   fault,
+  type KonvergeError,
+  type Reader,
   type Resource,
   refused,
   refuseFault,
   type Subject,
 } from '../../lib/index.ts';
-import { execute, type MysqlServerOptions, type NoAnswer, parseAnswer, queryScript, type Server } from './server.ts';
+import {
+  execute,
+  type MysqlServerOptions,
+  type NoAnswer,
+  notInstalled,
+  parseAnswer,
+  queryScript,
+  type Server,
+} from './server.ts';
+
+/** Something that must hold before the changes can be made. An earlier step may still see to it. */
+export interface Requirement extends Diagnostic {
+  /** The title of the resource that would. */
+  readonly step: string;
+}
 
 /** What a resource must do on a server. */
 export interface Plan {
@@ -22,6 +39,10 @@ export interface Plan {
   readonly problem?: Diagnostic | undefined;
   /** Like `problem`, but the author can accept them. */
   readonly refusals?: readonly Fault[];
+  readonly unmet?: readonly Requirement[];
+  /** What keeps the declaration from being in effect after the changes. `step` is the title of a resource that ends it. */
+  readonly faults?: readonly (Fault & { readonly step?: string })[];
+  readonly notes?: readonly string[];
 }
 
 export const noChanges: Plan = { changes: [], statements: () => [] };
@@ -34,6 +55,8 @@ interface Definition {
   plan(server: Server): Plan;
   /** Two resources for one subject conflict if they differ in this. Default: whether the kind ends with `Absent`. */
   readonly setting?: string;
+  /** The names by which `defineServerSubject` finds the subject. */
+  readonly details?: Readonly<Record<string, string>>;
   /** The arguments of the `…Absent` resource, before the server's options. Leave it out if the removal drops data. */
   readonly removal?: readonly [name: string, options: Readonly<Record<string, string | undefined>>];
   /** For an `…Absent` resource: whether another subject ends with its own. */
@@ -47,7 +70,8 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
   const { kind, id, options, queries, excludes } = definition;
   const type = kind.replace(/Absent$/, '');
   const isAbsent = type !== kind;
-  const subject: Subject = { type, name: id, ...removalOf(definition) };
+  const subject: Subject = { type, name: id, ...detailsOf(definition), ...removalOf(definition) };
+  const planOf = new WeakMap<readonly Change[], Plan>();
 
   return {
     kind,
@@ -62,30 +86,74 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
           ? answer
           : withServer(withReplicaProblem(definition.plan(answer), answer), answer, options);
       },
+      faults: (state) => ('said' in state ? [] : (state.faults ?? [])),
+      notes: (state) => ('said' in state ? [] : (state.notes ?? [])),
     },
 
-    refuse(state) {
-      if ('said' in state)
-        return state.hasConnected ? refused(`the server rejects a query: ${state.said}`, { fix: queryFix }) : undefined;
-      const refusal = state.refusals?.values().map(refuseFault).find(Boolean);
-      return refusal ?? (state.problem && refused(state.problem.message, { fix: state.problem.fix }));
-    },
+    refuse: findRefusal,
 
     diff(state) {
       if ('said' in state) {
         const path = isAbsent ? 'remove it' : 'create or update it';
-        return [{ path, dependsOn: `the server, which gives no answer: ${state.said}` }];
+        const cause = state.said === notInstalled ? 'is not installed yet' : `gives no answer: ${state.said}`;
+        return [{ path, dependsOn: `the server, which ${cause}` }];
       }
-      return state.changes;
+
+      const changes = [...state.changes];
+      planOf.set(changes, state);
+      return changes;
+    },
+
+    async explain(host, changes, run) {
+      const plan = planOf.get(changes);
+      return plan !== undefined && run?.check === true ? predict(host, plan, run.earlier) : [];
     },
 
     async apply(host, state) {
       if ('said' in state) throw refused(`the server gives no answer: ${state.said}`, { fix: connectionFix });
+      if (state.unmet?.[0] !== undefined) throw toError(state.unmet[0]);
 
       await execute(host, options, state.statements(), `${kind} ${id}`);
     },
   };
 }
+
+const toError = ({ message, fix }: Diagnostic): KonvergeError => refused(message, { fix });
+
+function findRefusal(state: Plan | NoAnswer): KonvergeError | undefined {
+  if ('said' in state)
+    return state.hasConnected ? refused(`the server rejects a query: ${state.said}`, { fix: queryFix }) : undefined;
+  return state.refusals?.values().map(refuseFault).find(Boolean) ?? (state.problem && toError(state.problem));
+}
+
+/** With --check, the server lacks what the earlier resources would have done. @throws Refused if none of them can help */
+function predict(host: Reader, plan: Plan, earlier: readonly AnyResource[]): readonly Change[] {
+  const titles = new Set(earlier.map(({ kind, id }) => `${kind} ${id}`));
+  const unknown = earlier.findLast(mayRunSql);
+
+  const unmet = plan.unmet?.find(({ step }) => !titles.has(step));
+  if (unmet !== undefined) {
+    if (unknown === undefined) throw toError(unmet);
+    const dependsOn = `${unknown.kind} ${unknown.id}, because ${unmet.message}`;
+    return plan.changes.map((change) => ({ ...change, dependsOn }));
+  }
+
+  // The engine asks a resource for its faults only after its changes.
+  if (unknown === undefined && !earlier.some(({ kind }) => /^mysql\w+Absent$/.test(kind))) {
+    for (const { id, message, fix, step = '' } of plan.faults ?? [])
+      if (!titles.has(step)) host.note?.(`may fail: ${message}; ${fix}`, id);
+  }
+  return [];
+}
+
+/** False for what only changes files, or the user, database or grant in its own id. */
+const mayRunSql = ({ kind, traits }: AnyResource): boolean =>
+  traits?.paths === undefined && !/^mysql(User|Database|Grant)(Absent)?$/.test(kind);
+
+export const ownLoginProblem = (accountId: string): Diagnostic => ({
+  message: `konverge logs in as ${accountId}, and would lose its access`,
+  fix: 'set optionFile to a file with the login of another administrator',
+});
 
 const queryFix = 'correct the option that it names, or set optionFile to a file with the login of an administrator';
 const connectionFix =
@@ -95,7 +163,7 @@ const connectionFix =
 function withServer(plan: Plan, { socket, candidates }: Server, options: MysqlServerOptions): Plan {
   if (options.socket !== undefined) return plan;
 
-  const ambiguity = fault('ambiguous-server', {
+  const ambiguity = fault('mysql-several-servers', {
     message: `the host runs several servers, with the sockets ${candidates.toSorted().join(', ')}`,
     fix: 'set socket to one of them',
   });
@@ -112,6 +180,11 @@ function withReplicaProblem(plan: Plan, { readOnlyBecause }: Server): Plan {
 
   const message = `the server ${readOnlyBecause}, and differs: ${plan.changes.map(({ path }) => path).join(', ')}`;
   return { ...plan, problem: { message, fix: 'declare it on the primary, which replicates it to this server' } };
+}
+
+function detailsOf({ details, options: { socket, optionFile } }: Definition): Pick<Subject, 'details'> {
+  if (details === undefined) return {};
+  return { details: { ...details, ...(socket && { socket }), ...(optionFile && { optionFile }) } };
 }
 
 function removalOf({ kind, removal, options: { socket, optionFile } }: Definition): Pick<Subject, 'removal'> {

@@ -51,6 +51,9 @@ function client({ socket, optionFile }: MysqlServerOptions): Script {
   return sh`"$client" ${flags} --host=localhost --protocol=socket --default-character-set=utf8mb4 --batch --binary-mode --comments`;
 }
 
+/** What `NoAnswer` says on a host without a client. */
+export const notInstalled = 'neither mariadb nor mysql is installed';
+
 /** MariaDB 11 may lack the command `mysql`. */
 const findClient = sh`client=$(command -v mariadb || command -v mysql)`;
 
@@ -74,7 +77,7 @@ function listCandidates({ socket, optionFile }: MysqlServerOptions): Script {
 export function queryScript(options: MysqlServerOptions, queries: Readonly<Record<string, string>>): Script {
   const sections = Object.entries({ ...commonQueries, ...queries, end: 'DO 0' });
   const sql = [sessionSettings, ...sections.flatMap(([name, query]) => [`SELECT '#', '${name}'`, query])];
-  return sh`${findClient} || { echo 'neither mariadb nor mysql is installed'; exit 0; }
+  return sh`${findClient} || { echo ${notInstalled}; exit 0; }
 ${listCandidates(options)}
 printf '%s;\n' ${sql} | timeout ${scaledTimeout(20)} ${client(options)} 2>&1 || echo "$client: exit $?"`;
 }

@@ -2,15 +2,22 @@ import {
   badInput,
   checkHostData,
   type Diagnostic,
+  type Fault,
+  fault,
   isSecret,
   type Resource,
   reveal,
   type Secret,
 } from '../../lib/index.ts';
+import { accountsQuery, cannotMarkQuery, listAccounts, type StoredAccount, setMark } from './accounts.ts';
+import { findMismatch, type Network } from './hosts.ts';
+import { listLoginFaults } from './logins.ts';
 import { type Account, type MysqlAccountOptions, toAccount } from './names.ts';
-import { cachingSha2Password, formatMethod, nativePassword, parseMethods } from './password.ts';
-import { noChanges, onServer, type Plan, serverResource } from './resource.ts';
-import { byFlavor, type Server } from './server.ts';
+import { cachingSha2Password, formatMethod, type Method, nativePassword, type PasswordScheme } from './password.ts';
+import { abbreviate, expandAll, heldQuery, listHeld, revoke } from './privileges.ts';
+import { noChanges, onServer, ownLoginProblem, type Plan, serverResource } from './resource.ts';
+import type { Server } from './server.ts';
+import { defineServerSubject } from './subjects.ts';
 
 export interface MysqlUserOptions extends MysqlAccountOptions {
   /** It is hashed on the controller, and only the hash reaches the host. */
@@ -32,46 +39,26 @@ export function mysqlUser(name: string, options: MysqlUserOptions): Resource<unk
     kind: 'mysqlUser',
     id: onServer(account.id, options),
     options,
+    details: { user: name, host: account.host },
     removal: [name, { host: options.host }],
-    queries: { account: accountQuery(account) },
-    plan: (server) => planUser(account, reveal(options.password), server),
-  });
-}
-
-/**
- * Drops an account with its grants. Its databases stay. The name `''` is that of the anonymous user.
- * @example
- * ```ts
- * await ensure(mysqlUserAbsent('shop', { host: '%' }));
- * ```
- */
-export function mysqlUserAbsent(name: string, options: MysqlAccountOptions = {}): Resource<unknown> {
-  const account = toAccount(name, options.host, { mayBeAnonymous: true });
-  const id = onServer(account.id, options);
-
-  return serverResource({
-    kind: 'mysqlUserAbsent',
-    id,
-    options,
-    excludes: (subject) => subject.type === 'mysqlGrant' && subject.name.startsWith(`${id} on `),
-    queries: { account: accountQuery(account) },
-    plan(server) {
-      const [isCurrent] = server.rows('account')[0] ?? [];
-      if (isCurrent === undefined) return noChanges;
-
-      return {
-        changes: [{ path: 'drop user' }],
-        statements: () => [`DROP USER IF EXISTS ${account.sql}`],
-        problem: isCurrent === '1' ? ownLoginProblem(account) : undefined,
-      };
+    queries: {
+      accounts: accountsQuery(account),
+      variables: variablesQuery,
+      cannotMark: cannotMarkQuery,
+      known: 'SHOW PRIVILEGES',
+      global: heldQuery(account, '*'),
     },
+    plan: (server) => planUser(account, options, server),
   });
 }
 
-export const ownLoginProblem = ({ id }: Account): Diagnostic => ({
-  message: `konverge logs in as ${id}, and would lose its access`,
-  fix: 'set optionFile to a file with the login of another administrator',
+defineServerSubject('mysqlUser', {
+  removeAfter: ['mysqlDatabase'],
+  select: ({ user = '', host }) => `SELECT 1, 1 FROM mysql.user WHERE ${toAccount(user, host).where}`,
 });
+
+const variablesQuery = `SHOW GLOBAL VARIABLES
+WHERE Variable_name IN ('bind_address', 'skip_name_resolve', 'skip_networking') OR Variable_name LIKE 'caching_sha2_password%'`;
 
 /** MySQL rejects the login with a longer one. */
 const maxPasswordBytes = 256;
@@ -86,45 +73,121 @@ function checkPassword({ id }: Account, password: Secret<string>): void {
   });
 }
 
-/** MariaDB keeps an account's ways to log in as JSON. Its view `mysql.user` shows only one of them. */
-function accountQuery({ where, isCurrent }: Account): string {
-  const source = byFlavor("'', HEX(Priv) FROM mysql.global_priv", 'plugin, HEX(authentication_string) FROM mysql.user');
-  return `SELECT ${isCurrent}, ${source} WHERE ${where}`;
+/** The declared password, and how the server stores it. */
+interface Login {
+  readonly password: string;
+  readonly scheme: PasswordScheme;
 }
 
-function planUser(account: Account, password: string, server: Server): Plan {
-  const [isCurrent, plugin = '', hex = ''] = server.rows('account')[0] ?? [];
-  const stored = Buffer.from(hex, 'hex');
-  const methods = isCurrent === undefined ? [] : server.isMariadb ? parseMethods(stored) : [{ plugin, stored }];
-  const scheme = server.isMariadb ? nativePassword : cachingSha2Password;
+function planUser(account: Account, options: MysqlUserOptions, server: Server): Plan {
+  const variables = new Map(server.rows('variables').map(([name = '', value = '']) => [name, value]));
+  const network = { isMariadb: server.isMariadb, resolvesNames: variables.get('skip_name_resolve') !== 'ON' };
+  const scheme = server.isMariadb ? nativePassword : cachingSha2Password(variables);
+  const login = { password: reveal(options.password), scheme };
 
-  // Maintenance scripts log in as root through unix_socket, so it stays.
-  const kept = methods.filter((method) => method.plugin === 'unix_socket');
-  const others = methods.filter((method) => !kept.includes(method));
-  const replaced = others.map((method) => method.plugin).filter((name) => name !== scheme.plugin);
-  if (others.length > 0 && replaced.length === 0 && others.every((method) => scheme.matches(password, method.stored)))
-    return noChanges;
+  const accounts = listAccounts(server);
+  const own = accounts.find(({ isOwn }) => isOwn);
+  const parts =
+    own === undefined
+      ? [planCreation(account, login, server)]
+      : [planPassword(account, own, login), planSecondPassword(account, own), planGlobal(account, own, server)];
 
   return {
-    changes: [
-      { path: isCurrent === undefined ? 'create user' : 'set password (secret)' },
-      ...(replaced.length > 0 ? [{ path: 'authentication', from: replaced.join(', '), to: scheme.plugin }] : []),
-    ],
-    statements() {
-      const all = [{ plugin: scheme.plugin, stored: Buffer.from(scheme.hash(password)) }, ...kept];
-      const verb = isCurrent === undefined ? 'CREATE USER IF NOT EXISTS' : 'ALTER USER';
-      return [`${verb} ${account.sql} IDENTIFIED WITH ${all.map(formatMethod).join(' OR ')}`];
-    },
-    problem: isCurrent === '1' && kept.length === 0 ? ownLoginProblem(account) : findProblem(account, server, plugin),
+    changes: parts.flatMap(({ changes }) => changes),
+    statements: () => parts.flatMap((part) => part.statements()),
+    problem: parts.find(({ problem }) => problem !== undefined)?.problem,
+    refusals: findUnmatchedHost(account, network),
+    faults: listLoginFaults({
+      account,
+      accounts,
+      network,
+      variables,
+      hasPassword: (other) => hasPassword(other, login),
+      idOf: ({ name, host }) => onServer(`${name}@${host}`, options),
+    }),
   };
 }
 
-function findProblem({ id, name }: Account, { isMariadb }: Server, plugin: string): Diagnostic | undefined {
-  if (plugin === 'auth_socket')
-    return { message: `a password would end the logins of ${id} through auth_socket`, fix: 'declare another user' };
+function findUnmatchedHost({ id, host }: Account, network: Network): readonly Fault[] {
+  const mismatch = findMismatch(host, network);
+  if (mismatch === undefined) return [];
+  return [
+    fault('mysql-login-blocked', { message: `no client can match ${id}: ${mismatch.message}`, fix: mismatch.fix }),
+  ];
+}
+
+/** Maintenance scripts log in as root through unix_socket, so it stays. */
+const isKept = ({ plugin }: Method): boolean => plugin === 'unix_socket';
+
+function hasPassword({ methods }: StoredAccount, { password, scheme }: Login): boolean {
+  const others = methods.filter((method) => !isKept(method));
+  return (
+    others.length > 0 &&
+    others.every(({ plugin, stored }) => plugin === scheme.plugin && scheme.matches(password, stored))
+  );
+}
+
+function identifiedWith({ password, scheme }: Login, kept: readonly Method[] = []): string {
+  const methods = [{ plugin: scheme.plugin, stored: Buffer.from(scheme.hash(password)) }, ...kept];
+  return `IDENTIFIED WITH ${methods.map(formatMethod).join(' OR ')}`;
+}
+
+function planCreation(account: Account, login: Login, server: Server): Plan {
+  return {
+    changes: [{ path: 'create user' }, { path: 'set password (secret)', isDetail: true }],
+    statements: () => [
+      `CREATE USER IF NOT EXISTS ${account.sql} ${identifiedWith(login)}`,
+      ...(server.rows('cannotMark').length > 0 ? [] : [setMark(account, 'none', server)]),
+    ],
+    problem: findNameProblem(account, server),
+  };
+}
+
+function findNameProblem({ id, name }: Account, { isMariadb }: Server): Diagnostic | undefined {
   if (isMariadb || (name.length <= 32 && !/^\s/.test(name))) return undefined;
   return {
     message: `MySQL cannot store the name ${id}`,
     fix: 'use at most 32 characters, and no white space at the start',
+  };
+}
+
+function planPassword(account: Account, own: StoredAccount, login: Login): Plan {
+  if (hasPassword(own, login)) return noChanges;
+
+  const { plugin: desired } = login.scheme;
+  const kept = own.methods.filter(isKept);
+  const replaced = own.methods
+    .filter((method) => !isKept(method) && method.plugin !== desired)
+    .map(({ plugin }) => plugin);
+  const socketProblem = replaced.includes('auth_socket')
+    ? { message: `a password would end the logins of ${account.id} through auth_socket`, fix: 'declare another user' }
+    : undefined;
+
+  return {
+    changes: [
+      { path: 'set password (secret)' },
+      ...(replaced.length > 0 ? [{ path: 'authentication', from: replaced.join(', '), to: desired }] : []),
+    ],
+    statements: () => [`ALTER USER ${account.sql} ${identifiedWith(login, kept)}`],
+    problem: own.isCurrent && kept.length === 0 ? ownLoginProblem(account.id) : socketProblem,
+  };
+}
+
+/** After MySQL's `RETAIN CURRENT PASSWORD`, the former password logs in too, whatever becomes of the first one. */
+function planSecondPassword({ sql }: Account, { hasSecondPassword }: StoredAccount): Plan {
+  if (!hasSecondPassword) return noChanges;
+  return {
+    changes: [{ path: 'discard second password' }],
+    statements: () => [`ALTER USER ${sql} DISCARD OLD PASSWORD`],
+  };
+}
+
+function planGlobal(account: Account, { mark, isCurrent }: StoredAccount, server: Server): Plan {
+  const held = listHeld(server, 'global');
+  if (mark !== 'none' || isCurrent || held.length === 0) return noChanges;
+
+  return {
+    changes: [{ path: `revoke ${abbreviate(held, expandAll(server, '*'))} on *` }],
+    statements: () => revoke(held, '*', account),
   };
 }

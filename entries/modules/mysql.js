@@ -5,6 +5,7 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
   : await import(new URL('../../entries/mysql.ts', import.meta.url).href);
 
 export const {
+  mariadb,
   mysqlDatabase,
   mysqlDatabaseAbsent,
   mysqlGrant,

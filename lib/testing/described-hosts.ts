@@ -9,6 +9,7 @@ import { asWritten } from '../script/stop-on-failure.ts';
 import type { ResourceObserver } from './assume-applied.ts';
 import type { FakeResponses, Responder } from './fake-session.ts';
 import { FakeMachine, type HostState } from './host-state.ts';
+import { mariadbRoleOutput } from './mysql-output.ts';
 import { defaultOutput, isTlsCertificate, probeOutput } from './probe-output.ts';
 
 /** The described hosts of one run. */
@@ -40,6 +41,7 @@ export function describeHosts(
           known(script) ??
           answer?.(host, script.text) ??
           defaultOutput(owners.get(script)) ??
+          mariadbRoleOutput(script.text) ??
           unknownProbe(script, owners.get(script)),
         write(script) {
           const output = reply?.(host, asWritten(script.text)) ?? '';
@@ -59,6 +61,7 @@ const standInKinds: ReadonlySet<string> = new Set([
   'pkgFile',
   'fetch',
   'acmePlaceholder',
+  'mariadbCheck',
 ]);
 
 /** Repositories and private keys are not described, and `fetch` would write to the controller. */

@@ -12,12 +12,23 @@ Federated admin, File, Index, Insert, Lock tables, Process, Read_only admin, Ref
 Replication slave, Replication slave admin, Select, Set user, Show databases, Show view, Shutdown, Slave monitor, Super,
 Trigger, Update`;
 
+/** The last column is `{}` in hex. */
+const ownAccount = '1\t0\t\t\t7b7d';
+
 /** By the kind of the resource. */
 export const mysqlOutputs: Readonly<Record<string, string>> = {
   mysqlUser: answer(),
   mysqlUserAbsent: answer(),
   mysqlDatabase: answer(),
   mysqlDatabaseAbsent: answer(),
-  mysqlGrant: answer({ account: ['0\t0'], known: privileges.split(/,\s/).map((name) => `${name}\t`) }),
+  mysqlGrant: answer({
+    accounts: [ownAccount],
+    database: ['utf8mb4\tutf8mb4_general_ci'],
+    known: privileges.split(/,\s/).map((name) => `${name}\t`),
+  }),
   mysqlGrantAbsent: answer(),
 };
+
+/** For the probes of the role `mariadb`, of which some belong to no resource. Its server reports no variables. */
+export const mariadbRoleOutput = (script: string): string | undefined =>
+  script.includes('my_print_defaults --mysqld') ? `${'\n#\tnext part\n'.repeat(5)}${answer()}` : undefined;

@@ -56,9 +56,9 @@ test.each(['MariaDB', 'MySQL 8.4'] as const)('%s ends in the same state', async 
     k.mysqlDatabase('old-shop', { socket, collation: 'latin1_bin' }),
     k.mysqlUser('shop', { socket, password: secret('first word') }),
     k.mysqlGrant('shop', { socket, database: 'shop', privileges: ['ALL'] }),
-    k.mysqlUser('backup', { socket, host: '10.0.%', password: secret('other word') }),
-    k.mysqlGrant('backup', { socket, host: '10.0.%', database: '*', privileges: ['PROCESS', 'REPLICATION CLIENT'] }),
-    k.mysqlGrant('backup', { socket, host: '10.0.%', database: 'old-shop', privileges: ['SELECT', 'LOCK TABLES'] }),
+    k.mysqlUser('backup', { socket, host: '127.1.%', password: secret('other word') }),
+    k.mysqlGrant('backup', { socket, host: '127.1.%', database: '*', privileges: ['PROCESS', 'REPLICATION CLIENT'] }),
+    k.mysqlGrant('backup', { socket, host: '127.1.%', database: 'old-shop', privileges: ['SELECT', 'LOCK TABLES'] }),
   ];
   await converge(...declare(ours));
   await runTasks(theirs, [
@@ -69,7 +69,7 @@ test.each(['MariaDB', 'MySQL 8.4'] as const)('%s ends in the same state', async 
       'user',
       {
         name: 'backup',
-        host: '10.0.%',
+        host: '127.1.%',
         ...login('other word'),
         priv: '*.*:PROCESS,REPLICATION CLIENT/old-shop.*:SELECT,LOCK TABLES',
       },
@@ -82,12 +82,12 @@ test.each(['MariaDB', 'MySQL 8.4'] as const)('%s ends in the same state', async 
   await converge(
     k.mysqlUser('shop', { socket, password: secret('second word') }),
     k.mysqlGrant('shop', { socket, database: 'shop', privileges: ['SELECT', 'INSERT'] }),
-    k.mysqlUserAbsent('backup', { socket, host: '10.0.%' }),
+    k.mysqlUserAbsent('backup', { socket, host: '127.1.%' }),
     k.mysqlDatabaseAbsent('old-shop', { socket }),
   );
   await runTasks(theirs, [
     ['user', { name: 'shop', ...login('second word'), priv: 'shop.*:SELECT,INSERT' }],
-    ['user', { name: 'backup', host: '10.0.%', state: 'absent' }],
+    ['user', { name: 'backup', host: '127.1.%', state: 'absent' }],
     ['db', { name: 'old-shop', state: 'absent' }],
   ]);
   expect(await describeState(ours, 'second word')).toEqual(await describeState(theirs, 'second word'));

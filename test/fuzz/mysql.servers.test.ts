@@ -112,9 +112,9 @@ test.each(['MariaDB', 'MySQL 8.4', 'MySQL 9.6'] as const)(
         }
 
         for (const [i, user] of users.entries()) {
-          for (const [j, { name: database }] of databases.entries()) {
+          for (const [j, { name: database, exists }] of databases.entries()) {
             const names = declared.grants[i][j];
-            if (names === undefined || user.password === undefined) continue;
+            if (names === undefined || user.password === undefined || (names.length > 0 && !exists)) continue;
             user.grants.set(database, names);
             resources.push(
               (names.length > 0 ? mysql.mysqlGrant : mysql.mysqlGrantAbsent)(user.name, {

@@ -1,8 +1,9 @@
-// Real MariaDB and MySQL servers, each on a socket in a temporary folder and without a network port.
+// Real MariaDB and MySQL servers, each on a socket in a temporary folder, and by default without a network port.
 
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
@@ -34,8 +35,19 @@ function programsOf(flavor: Flavor) {
   return { name: 'mysql', client: join(prefix, 'bin/mysql'), server, install, flags };
 }
 
-/** Starts a new server that logs every statement. `settings` are flags for its installation and its start. */
-export async function startMysql(flavor: Flavor, settings: readonly string[] = []) {
+async function findFreePort(): Promise<number> {
+  const listener = createServer().listen(0, '127.0.0.1');
+  await once(listener, 'listening');
+  const address = listener.address();
+  await once(listener.close(), 'close');
+  return typeof address === 'object' && address !== null ? address.port : 0;
+}
+
+/**
+ * Starts a new server that logs every statement. `settings` are flags for its installation and its start. With `hasPort`,
+ * it also listens on the loopback address.
+ */
+export async function startMysql(flavor: Flavor, settings: readonly string[] = [], { hasPort = false } = {}) {
   requireTier('servers', flavor);
   const {
     name,
@@ -66,18 +78,18 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
 
   const logs = ['--log-bin=binlog', '--general-log', '--general-log-file=general.log', `--log-error=${data}/error.log`];
   const raw = flavor === 'MariaDB' ? [] : ['--log-raw'];
-  const listen = ['--user=root', `--socket=${socket}`, '--skip-networking', '--server-id=1'];
-  const child = spawn(server, ['--no-defaults', ...common, ...listen, ...logs, ...raw], { stdio: 'ignore' });
-  const exited = once(child, 'exit');
+  const port = hasPort ? await findFreePort() : undefined;
+  const network = port === undefined ? ['--skip-networking'] : ['--bind-address=127.0.0.1', `--port=${port}`];
+  const listen = ['--user=root', `--socket=${socket}`, ...network, '--server-id=1'];
 
   /** Runs SQL as root, and rejects with the client's error. With a login, only that can fail, and SQL errors are ignored. */
   async function sql(
     statements: string,
-    login?: { readonly user: string; readonly password: string },
+    login?: { readonly user: string; readonly password: string; readonly overTcp?: boolean },
   ): Promise<string> {
     const args = [
       '--no-defaults',
-      `--socket=${socket}`,
+      ...(login?.overTcp === true ? ['--host=127.0.0.1', `--port=${port}`] : [`--socket=${socket}`]),
       `--user=${login?.user ?? 'root'}`,
       '--batch',
       '--skip-column-names',
@@ -91,11 +103,20 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
     return (await running).stdout.trim();
   }
 
-  while ((await sql('SELECT 1').catch(() => '')) === '') {
-    if (child.exitCode !== null)
-      throw new Error(`${flavor} did not start:\n${readFileSync(`${data}/error.log`, 'utf8')}`);
-    await setTimeout(100);
+  async function start() {
+    const child = spawn(server, ['--no-defaults', ...common, ...listen, ...logs, ...raw], { stdio: 'ignore' });
+    const exited = once(child, 'exit');
+    while ((await sql('SELECT 1').catch(() => '')) === '') {
+      if (child.exitCode !== null)
+        throw new Error(`${flavor} did not start:\n${readFileSync(`${data}/error.log`, 'utf8')}`);
+      await setTimeout(100);
+    }
+    return async (signal: NodeJS.Signals): Promise<void> => {
+      child.kill(signal);
+      await exited;
+    };
   }
+  let end = await start();
 
   return {
     flavor,
@@ -111,9 +132,12 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
           .filter((file) => /\.log$|^binlog\./.test(file))
           .map((file) => readFileSync(join(data, file))),
       ),
+    async restart(): Promise<void> {
+      await end('SIGTERM');
+      end = await start();
+    },
     async stop(): Promise<void> {
-      child.kill('SIGKILL');
-      await exited;
+      await end('SIGKILL');
       rmSync(folder, { recursive: true, force: true });
     },
   };

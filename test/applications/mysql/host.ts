@@ -31,5 +31,5 @@ export function hostWith(environment: RunEnvironment, shell: Shell = 'dash') {
     return changes.map(({ path, from, to }) => (to === undefined ? path : `${path} ${from} → ${to}`));
   }
 
-  return { session, run, converge };
+  return { session, hosts, run, converge };
 }

@@ -9,12 +9,14 @@ import {
   mysqlUser,
   mysqlUserAbsent,
 } from '../../../entries/mysql.ts';
-import { secret } from '../../../lib/index.ts';
+import { command, secret, sh } from '../../../lib/index.ts';
 import { type MysqlServer, startMysql } from '../../support/mysql-server.ts';
 import { shells, tempDir } from '../../support/resource-harness.ts';
 import { hostWith } from './host.ts';
 
 const [first, second] = ["pw7f3a 'one\\ ä", 'pw7f3a "two$'];
+
+const userCreation = ['create user', 'set password (secret)'];
 
 describe.each(['MariaDB', 'MySQL 8.4'] as const)('%s', (flavor) => {
   const isMariadb = flavor === 'MariaDB';
@@ -53,7 +55,7 @@ describe.each(['MariaDB', 'MySQL 8.4'] as const)('%s', (flavor) => {
     const name = 'my-shop.example';
 
     const created = await converge(user(name), mysqlDatabase(name, on()), grant(name, name, 'ALL'));
-    expect(created).toEqual(['create user', 'create database', 'grant ALL']);
+    expect(created).toEqual([...userCreation, 'create database', 'grant ALL']);
     const use = `USE \`${name}\`; CREATE TABLE t (a INT); SELECT COUNT(*), @@character_set_database FROM t`;
     expect(await server.sql(use, { user: name, password: first })).toBe('0\tutf8mb4');
 
@@ -148,13 +150,13 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
     const resources = [
       mysqlUserAbsent('', on({ host: 'Elsewhere' })),
       user('Twin'),
-      user('twin', first, { host: '10.0.%' }),
+      user('twin', first, { host: '127.1.%' }),
     ];
-    expect(await host.converge(...resources)).toEqual(['drop user', 'create user', 'create user']);
+    expect(await host.converge(...resources)).toEqual(['drop user', ...userCreation, ...userCreation]);
   });
 
   test('changes only the privileges that differ', async () => {
-    await host.converge(user('delta'), grant('delta', 'delta', 'SELECT', 'INSERT'));
+    await host.converge(user('delta'), mysqlDatabase('delta', on()), grant('delta', 'delta', 'SELECT', 'INSERT'));
 
     expect(await host.converge(grant('delta', 'delta', 'select', 'LOCK TABLES'))).toEqual([
       'grant LOCK TABLES',
@@ -208,13 +210,14 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
     for (const check of [true, false])
       await expect(host.run(resources, check)).rejects.toThrow('the user typo@localhost does not exist');
 
-    // Any earlier change may be what creates the user.
-    const withEarlier = [mysqlDatabase('typo', on()), ...resources];
-    expect((await host.run(withEarlier, true))[1]).toEqual({
+    const withOtherHost = [user('typo', first, { host: '%' }), ...resources];
+    await expect(host.run(withOtherHost, true)).rejects.toThrow('the user typo@localhost does not exist');
+
+    const withCommand = [command('accounts', { unless: sh`false`, run: sh`:` }), ...resources];
+    expect((await host.run(withCommand, true))[1]).toEqual({
       path: 'grant SELECT',
-      dependsOn: 'mysqlUser typo@localhost',
+      dependsOn: 'command accounts, because the user typo@localhost does not exist',
     });
-    await expect(host.run(withEarlier)).rejects.toThrow('the user typo@localhost does not exist');
   });
 
   test('refuses what the server would reject, before the first change', async () => {
@@ -276,10 +279,9 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
     await setGlobal('sql_mode', "'ANSI,NO_BACKSLASH_ESCAPES,PAD_CHAR_TO_FULL_LENGTH'", 'DEFAULT');
 
     const options = { optionFile, password: secret(first), database: 'ü_\\', privileges: ['ALL'] };
-    expect(await host.converge(mysqlUser('ü\\', options), mysqlGrant('ü\\', options))).toEqual([
-      'create user',
-      'grant ALL',
-    ]);
+    expect(
+      await host.converge(mysqlUser('ü\\', options), mysqlDatabase('ü_\\', options), mysqlGrant('ü\\', options)),
+    ).toEqual([...userCreation, 'create database', 'grant ALL']);
     expect(await canLogIn('ü\\', first)).toBe(true);
   });
 
@@ -309,5 +311,5 @@ test('finds a database by its lowercase name with lower_case_table_names', async
   const options = { socket: server.socket, password: secret(first), database: 'My_Shop', privileges: ['ALL'] };
 
   const resources = [mysqlUser('Shop', options), mysqlDatabase('My_Shop', options), mysqlGrant('Shop', options)];
-  expect(await hostWith(server.environment).converge(...resources)).toHaveLength(3);
+  expect(await hostWith(server.environment).converge(...resources)).toHaveLength(4);
 });

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import * as k from '../../../entries/mysql.ts';
-import { fakeHosts, host } from '../../../entries/testing.ts';
+import { fakeHosts, host, plannedContent, planRole } from '../../../entries/testing.ts';
 import { secret, tasks } from '../../../lib/index.ts';
 import { hostWith } from './host.ts';
 
@@ -33,9 +33,9 @@ test('leftovers are named, without code that drops a database', async () => {
   await listLeftovers(...shop);
 
   expect((await listLeftovers()).map(({ kind, name, removal }) => [kind, name, removal])).toEqual([
+    ['mysqlGrant', 'shop@% on shop', "mysqlGrantAbsent('shop', { host: '%', database: 'shop' })"],
     ['mysqlDatabase', 'shop', undefined],
     ['mysqlUser', 'shop@%', "mysqlUserAbsent('shop', { host: '%' })"],
-    ['mysqlGrant', 'shop@% on shop', "mysqlGrantAbsent('shop', { host: '%', database: 'shop' })"],
   ]);
 
   const absent = [
@@ -59,7 +59,7 @@ test("the removal of a user also ends its grants as leftovers, and not another a
 test('without a client, --check says that each resource may change, and a run fails', async () => {
   const { run } = hostWith({});
 
-  const reason = 'the server, which gives no answer: neither mariadb nor mysql is installed';
+  const reason = 'the server, which is not installed yet';
   expect((await run(shop, true)).map(({ dependsOn }) => dependsOn)).toEqual([reason, reason, reason]);
   await expect(run([k.mysqlDatabaseAbsent('shop')])).rejects.toThrow('neither mariadb nor mysql is installed');
 });
@@ -81,3 +81,26 @@ test.each<() => unknown>([
 ])('bad input %# is refused before connecting', (create) => {
   expect(create).toThrow(expect.objectContaining({ code: 'BadInput' }));
 });
+
+test('konverge/testing runs the role on a described host', async () => {
+  const settings = { 'bind-address': '*', log_bin: true, init_connect: 'SET @a = "#\\"', slow_query_log: false };
+  const { appliedChanges } = await describedHost().run(k.mariadb({ settings }), 'db1');
+  expect(appliedChanges.map(({ name }) => name)).toContain('service mariadb');
+
+  const plan = await planRole(k.mariadb({ settings }));
+  expect(plannedContent(plan, '/etc/mysql/mariadb.conf.d/99-konverge.cnf').split('\n').slice(1)).toEqual([
+    '[mariadbd]',
+    'bind_address = "*"',
+    String.raw`init_connect = "SET @a = \"#\\\""`,
+    'log_bin',
+    'slow_query_log = 0',
+    '',
+  ]);
+});
+
+test.each([{ 'a b': 1 }, { port: '1\nskip_grant_tables' }, { bind_address: '*', 'bind-address': '::' }])(
+  'the role refuses the settings %j',
+  async (settings) => {
+    await expect(planRole(k.mariadb({ settings }))).rejects.toMatchObject({ code: 'BadInput' });
+  },
+);

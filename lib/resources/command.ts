@@ -75,7 +75,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
  * @throws BadInput unless `once` is one line of text
  * @example
  * ```ts
- * await ensure(commandOnce('migrate shop', { run: sh`shop migrate`, once: '001' }));
+ * await ensure(commandOnce('reindex shop', { run: sh`shop reindex`, once: '2.0' }));
  * ```
  */
 export function commandOnce(id: string, options: CommandOnceOptions): Resource<ConditionState> {

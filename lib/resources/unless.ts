@@ -71,7 +71,7 @@ export function assertUnless(
   throw badInput(`${title}: unless is missing${option === undefined ? '' : `, and ${option} is not an option`}`, {
     fix:
       option === undefined
-        ? 'add a check that exits 0 if there is nothing to do, such as unless: sh`test -e PATH`; for a migration use commandOnce, to run a script after a change use onChange, and to run it every time use output'
+        ? 'add a check that exits 0 if there is nothing to do, such as unless: sh`test -e PATH`; to run it once on each host use commandOnce, to run a script after a change use onChange, and to run it every time use output'
         : `replace ${option} with unless: sh\`${check}\``,
   });
 }

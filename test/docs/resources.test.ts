@@ -13,6 +13,7 @@ const pages = [
   'system-resources',
   'helm',
   'mysql',
+  'database-data',
   'rollback',
   'tls-certificates',
 ].map((name) => read(`docs/reference/${name}.md`));

@@ -21,6 +21,7 @@ const marker = '# {mark} DEMO';
 const change = { path: 'a', from: 'a', to: 'b', dependsOn: 'a', text: { before: 'a', after: 'b' } };
 const localFile = import.meta.filename;
 const chartFolder = `${import.meta.dirname}/../fixtures/charts/sample`;
+const migrations = `${import.meta.dirname}/../applications/shared/data/sample`;
 const inlineKey = { text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' };
 /** A stub: only its name is that of a package. */
 const packageFile = `${import.meta.dirname}/stub.deb`;
@@ -102,6 +103,12 @@ export const samples = {
   mounts: [[]],
   mysqlDatabase: [['demo', { ...mysql, charset: 'utf8mb4', collation: 'utf8mb4_bin' }]],
   mysqlDatabaseAbsent: [['demo', mysql]],
+  mysqlDump: [['demo', { ...mysql, directory: path, onCalendar: 'daily' }]],
+  mysqlMigrations: [['demo', { ...mysql, from: migrations, baseline: '001-products' }]],
+  mysqlRestore: [
+    ['demo', { ...mysql, from: localFile }],
+    ['demo', { ...mysql, path }],
+  ],
   mysqlGrant: [['ada', { ...mysql, host: '%', database: 'demo', privileges: ['SELECT'] }]],
   mysqlGrantAbsent: [['ada', { ...mysql, host: '%', database: 'demo' }]],
   mysqlUser: [['ada', { ...mysql, host: '%', password: secret('example') }]],
@@ -133,6 +140,12 @@ export const samples = {
   pkgUpgrade: [[]],
   postgresDatabase: [['demo', { owner: 'ada', encoding: 'UTF8' }]],
   postgresDatabaseAbsent: [['demo', {}]],
+  postgresDump: [['demo', { directory: path, onCalendar: 'daily' }]],
+  postgresMigrations: [['demo', { from: migrations, baseline: '001-products' }]],
+  postgresRestore: [
+    ['demo', { from: localFile }],
+    ['demo', { path }],
+  ],
   postgresExtension: [['demo', { database: 'demo' }]],
   postgresExtensionAbsent: [['demo', { database: 'demo' }]],
   postgresGrant: [['ada', { database: 'demo', schema: 'demo', access: 'read', futureTablesOf: ['bob'] }]],

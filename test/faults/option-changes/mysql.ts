@@ -36,6 +36,9 @@ export const mysqlWalks: Walks = {
     },
   },
   mysqlDatabaseAbsent: 'it has only its id and its login',
+  mysqlDump: 'its options only change the files of a timer',
+  mysqlMigrations: 'a migration cannot be changed back',
+  mysqlRestore: 'it runs once',
   mysqlGrant: {
     ...onMariadb,
     base: { database: 'my_shop', privileges: ['SELECT', 'INSERT'] },

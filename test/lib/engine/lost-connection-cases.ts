@@ -53,6 +53,7 @@ const onPostgres = (sql: string, resource: Case['resource']): Case => ({
   setup: () => sh`runuser -u postgres -- psql -c ${sql}`,
   resource,
 });
+const migrations = { from: `${import.meta.dirname}/../../applications/shared/data/sample` };
 const inPostgres = { database: 'postgres' };
 const repository = ({ folder }: Fixtures) =>
   k.packageRepo('sample', {
@@ -188,6 +189,17 @@ python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("/run/containerd/c
     setup: withSql('CREATE DATABASE shop'),
     resource: () => k.mysqlDatabaseAbsent('shop'),
   },
+  mysqlMigrations: {
+    needs: 'mariadb',
+    setup: withSql('CREATE DATABASE shop'),
+    resource: () => k.mysqlMigrations('shop', migrations),
+  },
+  mysqlRestore: {
+    needs: 'mariadb',
+    setup: () =>
+      sh`mariadb -e 'CREATE DATABASE shop'; printf '%s\n' 'CREATE TABLE t (a int);' '-- Dump completed' >${work}/dump`,
+    resource: () => k.mysqlRestore('shop', { path: `${work}/dump` }),
+  },
   mysqlGrant: {
     needs: 'mariadb',
     setup: withGrant,
@@ -218,6 +230,13 @@ python3 -c 'import socket; socket.socket(socket.AF_UNIX).bind("/run/containerd/c
   pkgUpgrade: { needs: 'packages', setup: install, before: repository, resource: () => k.pkgUpgrade() },
   postgresDatabase: onPostgres('CREATE USER al', () => k.postgresDatabase('shop', { owner: 'al' })),
   postgresDatabaseAbsent: onPostgres('CREATE DATABASE shop', () => k.postgresDatabaseAbsent('shop')),
+  postgresMigrations: onPostgres('', () => k.postgresMigrations('postgres', migrations)),
+  postgresRestore: {
+    needs: 'postgres',
+    setup: () => sh`runuser -u postgres -- psql -c 'CREATE DATABASE shop' -c 'CREATE TABLE t (a int)'
+runuser -u postgres -- pg_dump --format=custom >${work}/dump`,
+    resource: () => k.postgresRestore('shop', { path: `${work}/dump` }),
+  },
   postgresExtension: onPostgres('', () => k.postgresExtension('citext', inPostgres)),
   postgresExtensionAbsent: onPostgres('CREATE EXTENSION citext', () => k.postgresExtensionAbsent('citext', inPostgres)),
   postgresGrant: onPostgres('CREATE USER al', () => k.postgresGrant('al', { ...inPostgres, access: 'read' })),

@@ -275,6 +275,7 @@ export const withoutSecrets: readonly string[] = `acmeCertificate certificate
   absent archive attributes composeAbsent cronJobAbsent directory disks fetch fileContent find firewallEnabled firewallRule
   firewallRuleAbsent group groupAbsent groupInfo helmReleaseAbsent hostname image locally loginCheck membershipAbsent mounts
   mysqlDatabase mysqlDatabaseAbsent mysqlGrant mysqlGrantAbsent mysqlUserAbsent
+  mysqlDump mysqlMigrations mysqlRestore postgresDump postgresMigrations postgresRestore
   noConflictingPackages packageRepoAbsent packageVersion pipAbsent pkg pkgAbsent pkgFile pkgUpgrade precondition reboot
   postgresDatabase postgresDatabaseAbsent postgresExtension postgresExtensionAbsent
   postgresGrant postgresGrantAbsent postgresUserAbsent

@@ -72,7 +72,7 @@ async function commandOf(resources: readonly AnyResource[]): Promise<string> {
     tasks('dump', ({ ensure }) => ensure(resources)),
     'db1',
   );
-  const written = appliedChanges.flatMap(({ ran }) => ran).join('\n');
+  const written = appliedChanges.flatMap(({ ran }) => ran.map(({ stdin }) => stdin)).join('\n');
   const [, quoted = ''] = /^ExecStart=:\/bin\/sh -c (".*")$/m.exec(written) ?? [];
   return JSON.parse(quoted.replaceAll('%%', '%'));
 }

@@ -10,8 +10,8 @@ import {
   type Probe,
   type Resource,
   type RestartTrigger,
-  type WriteOptions,
   unnamedAction,
+  type WriteOptions,
   type Writer,
 } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
@@ -75,7 +75,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
  * @throws BadInput unless `once` is one line of text
  * @example
  * ```ts
- * await ensure(commandOnce('migrate shop', { run: sh`shop migrate`, once: '001' }));
+ * await ensure(commandOnce('reindex shop', { run: sh`shop reindex`, once: '2.0' }));
  * ```
  */
 export function commandOnce(id: string, options: CommandOnceOptions): Resource<ConditionState> {

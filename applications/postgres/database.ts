@@ -79,7 +79,8 @@ ${inDatabase(name, selectOwnedObjects)}
 function planCreation(name: string, options: PostgresDatabaseOptions, template: DatabaseRow | undefined): Plan {
   // A server that was installed without a locale has SQL_ASCII, which stores any bytes unchecked.
   const { owner, encoding = template?.encoding === 'SQL_ASCII' ? 'UTF8' : undefined } = options;
-  const hasOtherEncoding = encoding !== undefined && (template === undefined || template.encoding !== template.declaredEncoding);
+  const hasOtherEncoding =
+    encoding !== undefined && (template === undefined || template.encoding !== template.declaredEncoding);
 
   const clauses = [
     `CREATE DATABASE ${identifier(name)} ALLOW_CONNECTIONS false CONNECTION LIMIT ${unfinishedLimit}`,

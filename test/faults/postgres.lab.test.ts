@@ -76,11 +76,11 @@ test('a setting that needs a restart gets one, also when it is removed', () => {
   converge(vars);
   expect(logIn('SHOW max_connections')).toBe('57');
 
-  converge({ settings: { port: 5433 } });
+  converge({ settings: { port: 5433 }, access: [] });
   expect(asSuperuser('SHOW listen_addresses; SHOW max_connections; SHOW port')).toBe('localhost\n100\n5433');
-  expect(changed(converge({ settings: { port: 5433 } }))).toEqual([]);
+  expect(changed(converge({ settings: { port: 5433 }, access: [] }))).toEqual([]);
 
-  converge({ settings: {} });
+  converge({ settings: {}, access: [] });
   expect(asSuperuser('SHOW port')).toBe('5432');
   converge();
 });
@@ -141,7 +141,9 @@ test('a host with two clusters needs `cluster`', () => {
   ssh(host, 'pg_createcluster 15 second -- --no-sync');
   expect(JSON.stringify(run({}, '--check').failures)).toMatch('the PostgreSQL clusters 15/main, 15/second');
 
-  converge({ cluster: '15/second', settings: { work_mem: '9MB' }, access: [] });
+  // The resources after the role have no `port`.
+  const { failures } = run({ cluster: '15/second', settings: { work_mem: '9MB' }, access: [] });
+  expect(JSON.stringify(failures)).toMatch('several PostgreSQL servers: 15/main at port 5432, 15/second at port 5433');
   expect(ssh(host, `cd /; runuser -u postgres -- psql --cluster 15/second -XAtc 'SHOW work_mem'`)).toBe('9MB');
   expect(logIn('SHOW work_mem')).toBe('8MB');
 });

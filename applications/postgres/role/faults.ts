@@ -103,15 +103,15 @@ function findIneffectiveRules(
   return [...hidden, ...unknown, ...closed];
 }
 
-/** Many programs list both 127.0.0.1 and ::1, or both wildcards, also for a host that has only one of the protocols. */
+/** Many rules list clients of both IP versions, also for a host that has only one of them. */
 function findUnreachableRules(entries: readonly Entry[], { listening }: Observation): readonly Diagnostic[] {
   if (listening === undefined) return [];
 
   const sockets = listening.map(parseNetwork);
   const isReachable = ({ network }: Entry): boolean =>
-    sockets.some(
-      (socket) => socket.bits === network.bits && (socket.value === 0n || isLoopback(socket) === isLoopback(network)),
-    );
+    isLoopback(network)
+      ? sockets.some((socket) => socket.value === 0n || isLoopback(socket))
+      : sockets.some((socket) => socket.bits === network.bits && !isLoopback(socket));
 
   const groups = Map.groupBy(entries, ({ database, user, network }) =>
     [database, user, isLoopback(network)].join('\0'),

@@ -67,7 +67,17 @@ test('the removal of a database or user also ends its grants and extensions as l
 });
 
 test('the dry run, the run and later runs agree that the grants of a dropped database are gone', async () => {
-  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {} });
+  const databases = new Set(['shop', 'blog']);
+  function answer(_host: string, script: string) {
+    const hasDatabase = [...databases].some((name) => script.includes(name));
+    if (script.includes('removal WHERE') || script.includes('FROM pg_extension WHERE extname'))
+      return script.includes('isStandby') ? undefined : `${hasDatabase ? 'exists' : ''}\nexit 0`;
+    const server = { name: 'port 5432', isStandby: false, missingUsers: [], hasDatabase };
+    return hasDatabase && script.includes('SELECT datname FROM')
+      ? `${JSON.stringify(server)}\n{"datname":""}`
+      : undefined;
+  }
+  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {}, answer });
   async function listLeftovers(resources, check = false) {
     const step = tasks('shop', ({ ensure }) => ensure(resources));
     return (await hosts.run(step, 'db1', { playbook: 'site', check })).undeclared.map(({ name }) => name);
@@ -76,8 +86,9 @@ test('the dry run, the run and later runs agree that the grants of a dropped dat
   await listLeftovers([...grants, k.postgresExtension('citext', inShop)]);
 
   const drop = [k.postgresDatabaseAbsent('shop')];
-  expect(await listLeftovers(drop)).toEqual(['ada on blog.public']);
   expect(await listLeftovers(drop, true)).toEqual(['ada on blog.public']);
+  databases.delete('shop');
+  expect(await listLeftovers(drop)).toEqual(['ada on blog.public']);
   expect(await listLeftovers([])).toEqual(['ada on blog.public']);
 });
 
@@ -121,10 +132,12 @@ test("the role names the cluster of the host's distribution, and quotes settings
     String.raw`app.text = 'it''s \\n'`,
   );
   expect(plannedContent(plan, '/etc/postgresql/16/main/pg_hba.conf').match(/^host.*/gm)).toEqual([
-    'hostnossl all "replication" 192.0.2.0/24 reject',
     'host "a ""b"" #" "+admins" 192.0.2.5/32 scram-sha-256',
     'host "a ""b"" #" "+admins" 2001:db8::1/128 scram-sha-256',
     'hostssl all "replication" 192.0.2.0/24 scram-sha-256',
+  ]);
+  expect(plannedContent(plan, '/etc/postgresql/16/main/pg_hba.conf: require TLS').match(/^host.*/gm)).toEqual([
+    'hostnossl all "replication" 192.0.2.0/24 reject',
   ]);
 });
 

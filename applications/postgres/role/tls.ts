@@ -29,8 +29,8 @@ mkdir "$dir/global" "$dir/pg_dynshmem" && cp "$2/PG_VERSION" "$dir" && cp "$2/gl
 /** Prints why the server would reject the settings of `selectTlsSettings`, which are in `$rows`. */
 export const printTlsError = ({ program }: Cluster): Script => sh`data=$(${printRows('tls-data')})
 [ -z "$data" ] || ${printRows('tls-setting')} |
-  runuser -u postgres -- sh -c ${tryStart.text} sh ${program} "$data" ${scaledTimeout(20)} 2>&1 |
-  sed -n 's/.*FATAL: *//p' | grep -E 'SSL|ssl_|certificate|private key|cipher|DH' | head -n 1`;
+  { runuser -u postgres -- sh -c ${tryStart.text} sh ${program} "$data" ${scaledTimeout(20)} 2>&1 || :; } |
+  awk 'sub(/.*FATAL: */, "") && /SSL|ssl_|certificate|private key|cipher|DH/'`;
 
 const printFingerprint = sh`openssl x509 -noout -fingerprint -sha256 2>/dev/null`;
 

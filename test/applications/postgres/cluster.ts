@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { postgres } from '../../../entries/postgres.ts';
-import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
+import { type AnyResource, type Script, sh, tasks } from '../../../lib/index.ts';
 import { machine } from '../../lib/resources/machine.ts';
 import { engineOn } from '../../lib/resources/services/daemons.ts';
 import { withSystemd } from '../../lib/resources/systemd.ts';
@@ -11,6 +11,18 @@ import { clientsOf } from './server.ts';
 
 /** The host has both in its own network namespace. A client that connects to one also comes from it. */
 export const addresses = ['192.0.2.11', '192.0.2.200'] as const;
+
+const settings = [
+  'ssl=on',
+  "ssl_cert_file='/etc/ssl/first.crt'",
+  "ssl_key_file='/etc/ssl/first.key'",
+  'fsync=off',
+  'log_statement=all',
+];
+
+/** Writes `BASE.crt` for the name `db`, and `BASE.key`, which only root can read. */
+export const issueCertificate = (base: string): Script =>
+  sh`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db -keyout ${base}.key -out ${base}.crt 2>&1`;
 
 export type Vars = NonNullable<Parameters<typeof postgres>[0]>;
 
@@ -30,9 +42,10 @@ export async function startCluster({ isSecond = false } = {}) {
   await host.sh(sh`ip link set lo up; for address in ${addresses}; do ip address add "$address/32" dev lo; done
 chmod 755 /run; install -d -o postgres /run/postgresql; rm -rf /etc/postgresql/* /var/lib/postgresql/*
 mount -t tmpfs tmpfs /var/log/postgresql
-make-ssl-cert generate-default-snakeoil --force-overwrite
+${issueCertificate('/etc/ssl/first')}; chown postgres /etc/ssl/first.key
 for name in ${isSecond ? ['main', name] : [name]}; do
-  pg_createcluster ${version} "$name" --locale C.UTF-8 -o ssl=on -o fsync=off -o log_statement=all -- --no-sync --wal-segsize=1
+  pg_createcluster ${version} "$name" --locale C.UTF-8 -- --no-sync --wal-segsize=1
+  for line in ${settings}; do sed -i "/^include_dir/i $line" /etc/postgresql/${version}/"$name"/postgresql.conf; done
   systemctl start "postgresql@${version}-$name"
 done`);
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import * as k from '../../../entries/postgres.ts';
 import { secret, sh } from '../../../lib/index.ts';
-import { addresses, startCluster } from './cluster.ts';
+import { addresses, issueCertificate, startCluster } from './cluster.ts';
 import { expectRoleHistoryToMatch } from './role-sequences.ts';
 import { expectHistoriesToMatch } from './sequences.ts';
 
@@ -56,7 +56,7 @@ test('settings are in force, or the host fails', async () => {
   await server.sh(sh`sed -i 's/^#include_dir/include_dir/' ${directory}/postgresql.conf`);
 
   // A key that only root can read, and settings that only the start of TLS rejects.
-  const issue = sh`openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=db -keyout /etc/ssl/db.key -out /etc/ssl/db.crt 2>&1`;
+  const issue = issueCertificate('/etc/ssl/db');
   const tls = { ssl_cert_file: '/etc/ssl/db.crt', ssl_key_file: '/etc/ssl/db.key' };
   await server.sh(issue);
   expect(await failure(server.deploy({ settings: tls }))).toMatch(/rolled back.*could not load private key file/s);

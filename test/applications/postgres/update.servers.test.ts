@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import * as k from '../../../entries/postgres.ts';
@@ -19,8 +19,8 @@ const vars = {
 };
 
 const files = {
-  'hosts.ts': `import { defineInventory } from 'konverge';
-export const inventory = defineInventory({ hosts: { web1: { address: '127.0.0.1', local: true } }, groups: {} });`,
+  'hosts.ts': `import { defineInventory, groupVars, z } from 'konverge';
+export const inventory = defineInventory({ vars: groupVars('group_vars', z.strictObject({})), hosts: { web1: { address: '127.0.0.1', local: true } }, groups: {} });`,
   'site.ts': `import { main, play, playbook, secret, tasks } from 'konverge';
 import * as k from 'konverge/postgres';
 const shop = tasks('shop', async ({ ensure, use }) => {
@@ -39,6 +39,7 @@ test.runIf(hasLastRelease())(
   async () => {
     const [server, release, project] = await Promise.all([startCluster(), buildLastRelease(), tempDir()]);
     for (const [name, text] of Object.entries(files)) writeFileSync(join(project, name), text);
+    mkdirSync(join(project, 'group_vars'));
     installIn(project, release);
 
     await server.sh(sh`echo 'host all all 0.0.0.0/0 md5' >>${server.directory}/pg_hba.conf

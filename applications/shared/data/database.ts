@@ -99,7 +99,8 @@ export interface DataState {
 
 export function dataResource(database: Database, task: Task): Resource<DataState> {
   const server = database.describe(task.kind, (contents) => task.assess(contents, []).changes);
-  const script = sh`${task.findings ?? sh`:`}\n${server.probe.script}`;
+  const script = sh`${task.findings ?? sh`:`}
+${server.probe.script}`;
   const parse = (out: Buffer): DataState => parseState(database, task, server, out);
   const states = new WeakMap<readonly Change[], DataState>();
 

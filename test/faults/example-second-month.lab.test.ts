@@ -205,9 +205,9 @@ test('the printed lines remove a user', async () => {
   logIn('reports', password);
 
   edit(role, /^ *\{ user: 'reports'.*\n/m, '');
-  const { code, stdout } = runNode([resolve('dist/program.js'), 'site'], project);
+  const { stdout } = expectSuccess('site', runNode([resolve('dist/program.js'), 'site'], project));
   const lines = stdout.match(/^.*Absent\(.*\n/gm) ?? [];
-  expect([code, lines.at(-1)]).toEqual([0, expect.stringMatching(/^ +postgresUserAbsent\('reports'/)]);
+  expect(lines.map((line) => line.replace(/\(.*/s, '').trim())).toEqual(['postgresGrantAbsent', 'postgresUserAbsent']);
   expect(konverge('site', '--check', '--exit-code').code).toBe(5);
 
   edit(role, /(?<=await ensure\(\n)/, lines.join(''));

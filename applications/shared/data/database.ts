@@ -5,8 +5,8 @@ import {
   asKonvergeError,
   type Change,
   type Diagnostic,
-  type ExplainContext,
   type Fault,
+  lines,
   type Resource,
   refused,
   refuseFault,
@@ -99,7 +99,7 @@ export interface DataState {
 
 export function dataResource(database: Database, task: Task): Resource<DataState> {
   const server = database.describe(task.kind, (contents) => task.assess(contents, []).changes);
-  const script = sh`${task.findings ?? sh`:`}\n${server.probe.script}`;
+  const script = lines(task.findings ?? sh`:`, server.probe.script);
   const parse = (out: Buffer): DataState => parseState(database, task, server, out);
   const states = new WeakMap<readonly Change[], DataState>();
 
@@ -126,7 +126,7 @@ export function dataResource(database: Database, task: Task): Resource<DataState
       if (run?.check !== true || state?.contents === undefined) return [];
 
       const explained = (await server.explain?.(host, changes, run)) ?? [];
-      const step = findDependency(database, task, state, { id: server.id, run });
+      const step = findDependency(database, task, state, { id: server.id, earlier: run.earlier });
       return step === undefined ? explained : changes.map((change) => ({ ...change, dependsOn: step }));
     },
 
@@ -157,7 +157,7 @@ function findDependency(
   database: Database,
   task: Task,
   { contents, assessment }: DataState,
-  { id, run: { earlier } }: { readonly id: string; readonly run: ExplainContext },
+  { id, earlier }: { readonly id: string; readonly earlier: readonly AnyResource[] },
 ): string | undefined {
   const ofDatabase = earlier.filter((resource) => resource.id === id);
   const step = task.dependsOn?.(ofDatabase);

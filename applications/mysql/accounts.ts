@@ -85,4 +85,4 @@ export const setMark = ({ sql, where }: Account, mark: Mark, { isMariadb }: Serv
 
 /** Has a row if the login can create users on MariaDB, but cannot mark them. */
 export const cannotMarkQuery = `SELECT 1, 1 FROM mysql.user
-WHERE ${byFlavor("Update_priv = 'N'", 'FALSE')} AND ${equals('CURRENT_USER()', "CONCAT(User, '@', Host)")}`;
+WHERE ${byFlavor(equals('Update_priv', "'N'"), 'FALSE')} AND ${equals('CURRENT_USER()', "CONCAT(User, '@', Host)")}`;

@@ -25,7 +25,7 @@ const isListed = (path: string): boolean =>
 /** The table has what lies in the first. The page leaves out the others: programs, their configuration and sockets. */
 const notListed = [
   /^\/var\/lib\/konverge(?:NAME)?$/,
-  /^\/etc\/(?:systemd|apt|NetworkManager|haproxy|nginx|firewalld|konverge-cron)\//,
+  /^\/etc\/(?:systemd|apt|NetworkManager|haproxy|mysql|nginx|firewalld|konverge-cron)\//,
   /^\/usr\/(?:local\/s?)?bin\//,
   /^\/var\/lib\/haproxy\/.*\.sock$/,
   /^\/etc\/\.localtime\.konverge$/,

@@ -46,7 +46,7 @@ export function observationProbe(settings: readonly Setting[], server: MysqlServ
   ];
 
   return {
-    script: parts.reduce((script, part) => sh`${script}; printf %s ${separator}\n${part}`),
+    script: parts.reduce((script, part) => sh`${script}; printf %s ${separator}; ${part}`),
     parse: parseObservation,
     assumed: parseObservation(Buffer.from(separator.repeat(parts.length - 1) + notInstalled)),
   };

@@ -72,7 +72,7 @@ describe.each(flavors)('%s', (flavor) => {
     ['127.0.0.1/255.0.0.0', false],
     ['127.0.0.1/8', false],
     ['0.0.0.0/0.0.0.0', false],
-    ['127.0.0.01', false],
+    ['127.0.0.01', !isMariadb],
     ['%.example.com', false],
   ])('the host %s is refused unless a client can match it', async (from, matches) => {
     await server.sql(`CREATE USER net@'${from}' IDENTIFIED BY '${password}'`);

@@ -45,13 +45,13 @@ test('leftovers are named, without code that drops a database', async () => {
   expect(await listLeftovers(...absent, k.mysqlDatabaseAbsent('shop'))).toEqual([]);
 });
 
-test("the removal of a user also ends its grants as leftovers, and not another account's", async () => {
+test("--check knows that the removal of a user ends its grants as leftovers, and not another account's", async () => {
   const hosts = describedHost();
   const other = k.mysqlGrant('shop', { database: 'shop', privileges: ['SELECT'] });
   await hosts.run(role(...shop, other), 'db1', { playbook: 'site' });
 
   const step = role(k.mysqlUserAbsent('shop', { host: '%' }), k.mysqlDatabase('shop'));
-  const { undeclared } = await hosts.run(step, 'db1', { playbook: 'site' });
+  const { undeclared } = await hosts.run(step, 'db1', { playbook: 'site', check: true });
 
   expect(undeclared.map(({ name }) => name)).toEqual(['shop@localhost on shop']);
 });

@@ -12,6 +12,8 @@ Federated admin, File, Index, Insert, Lock tables, Process, Read_only admin, Ref
 Replication slave, Replication slave admin, Select, Set user, Show databases, Show view, Shutdown, Slave monitor, Super,
 Trigger, Update`;
 
+const emptyDatabase = answer({ contents: ['0\t0'] });
+
 /** The last column is `{}` in hex. */
 const ownAccount = '1\t0\t\t\t7b7d';
 
@@ -20,6 +22,9 @@ export const mysqlOutputs: Readonly<Record<string, string>> = {
   mysqlUser: answer(),
   mysqlUserAbsent: answer(),
   mysqlDatabase: answer(),
+  mysqlMigrations: emptyDatabase,
+  mysqlDump: emptyDatabase,
+  mysqlRestore: emptyDatabase,
   mysqlDatabaseAbsent: answer(),
   mysqlGrant: answer({
     accounts: [ownAccount],

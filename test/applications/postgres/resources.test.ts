@@ -19,6 +19,9 @@ test.each([
   ['later runs need postgres', () => k.postgresUserAbsent('postgres')],
   ['the server needs template1', () => k.postgresDatabaseAbsent('template1')],
   ['superuser is not a boolean', () => k.postgresUser('ada', { superuser: 'no' })],
+  ['a member of itself', () => k.postgresUser('ada', { memberOf: ['staff', 'ada'] })],
+  ["memberOf: '' is not a valid PostgreSQL name", () => k.postgresUser('ada', { memberOf: '' })],
+  ['transferObjects is not a boolean', () => k.postgresDatabase('shop', { transferObjects: 'no' })],
   ['is not a port', () => k.postgresUser('ada', { port: 0 })],
   ['is not a secret', () => k.postgresUser('ada', { password: 'plain' })],
   ['is empty', () => k.postgresUser('ada', { password: secret('') })],
@@ -64,7 +67,17 @@ test('the removal of a database or user also ends its grants and extensions as l
 });
 
 test('the dry run, the run and later runs agree that the grants of a dropped database are gone', async () => {
-  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {} });
+  const databases = new Set(['shop', 'blog']);
+  function answer(_host: string, script: string) {
+    const hasDatabase = [...databases].some((name) => script.includes(name));
+    if (script.includes('removal WHERE') || script.includes('FROM pg_extension WHERE extname'))
+      return script.includes('isStandby') ? undefined : `${hasDatabase ? 'exists' : ''}\nexit 0`;
+    const server = { name: 'port 5432', isStandby: false, missingUsers: [], hasDatabase };
+    return hasDatabase && script.includes('SELECT datname FROM')
+      ? `${JSON.stringify(server)}\n{"datname":""}`
+      : undefined;
+  }
+  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {}, answer });
   async function listLeftovers(resources, check = false) {
     const step = tasks('shop', ({ ensure }) => ensure(resources));
     return (await hosts.run(step, 'db1', { playbook: 'site', check })).undeclared.map(({ name }) => name);
@@ -73,8 +86,9 @@ test('the dry run, the run and later runs agree that the grants of a dropped dat
   await listLeftovers([...grants, k.postgresExtension('citext', inShop)]);
 
   const drop = [k.postgresDatabaseAbsent('shop')];
-  expect(await listLeftovers(drop)).toEqual(['ada on blog.public']);
   expect(await listLeftovers(drop, true)).toEqual(['ada on blog.public']);
+  databases.delete('shop');
+  expect(await listLeftovers(drop)).toEqual(['ada on blog.public']);
   expect(await listLeftovers([])).toEqual(['ada on blog.public']);
 });
 
@@ -122,6 +136,9 @@ test("the role names the cluster of the host's distribution, and quotes settings
     'host "a ""b"" #" "+admins" 2001:db8::1/128 scram-sha-256',
     'hostssl all "replication" 192.0.2.0/24 scram-sha-256',
   ]);
+  expect(plannedContent(plan, '/etc/postgresql/16/main/pg_hba.conf: require TLS').match(/^host.*/gm)).toEqual([
+    'hostnossl all "replication" 192.0.2.0/24 reject',
+  ]);
 });
 
 test.each([
@@ -129,6 +146,8 @@ test.each([
   { settings: { work_mem: '1MB\nfsync = off' } },
   { access: [{ database: '/.*', user: 'ada', from: ['192.0.2.5'] }] },
   { access: [{ database: 'shop', user: 'ada', from: ['192.0.2.5 trust'] }] },
+  { access: [{ database: 'shop', user: 'ada', from: ['0.0.0.0'] }] },
+  { access: [{ database: 'shop', user: 'ada', from: ['::ffff:192.0.2.5'] }] },
 ])('the role refuses %j', async (vars) => {
   await expect(planRole(k.postgres(vars))).rejects.toMatchObject({ code: 'BadInput' });
 });

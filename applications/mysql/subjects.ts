@@ -16,6 +16,7 @@ export function defineServerSubject(type: string, { removeAfter, select }: Serve
   defineSubjectType({
     type,
     removeAfter,
+    belongsTo: (subject, other) => other.type === 'mysqlUser' && isGrantOf(subject, other.name),
     exists(subject, declared) {
       const location = locate(subject);
       if (location === undefined) return undefined;
@@ -29,6 +30,9 @@ export function defineServerSubject(type: string, { removeAfter, select }: Serve
     },
   });
 }
+
+export const isGrantOf = ({ type, name }: Subject, userId: string): boolean =>
+  type === 'mysqlGrant' && name.startsWith(`${userId} on `);
 
 interface Location {
   readonly names: Names;

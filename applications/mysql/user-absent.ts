@@ -3,6 +3,7 @@ import { accountsQuery, listAccounts, type StoredAccount } from './accounts.ts';
 import { covers } from './hosts.ts';
 import { type Account, fromHex, identifier, type MysqlAccountOptions, toAccount } from './names.ts';
 import { noChanges, onServer, ownLoginProblem, serverResource } from './resource.ts';
+import { isGrantOf } from './subjects.ts';
 
 const kind = 'mysqlUserAbsent';
 
@@ -23,7 +24,7 @@ export function mysqlUserAbsent(name: string, options: MysqlAccountOptions = {})
     kind,
     id,
     options,
-    excludes: (subject) => subject.type === 'mysqlGrant' && subject.name.startsWith(`${id} on `),
+    excludes: (subject) => isGrantOf(subject, id),
     queries: { accounts: accountsQuery(account) },
     plan(server) {
       const accounts = listAccounts(server);

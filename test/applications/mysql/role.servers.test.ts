@@ -91,7 +91,7 @@ test('a setting that is not in force fails the host, which keeps its previous fi
   expect(await host.run(base)).toEqual([]);
 });
 
-test('leftovers are asked of the server, and their removal works in the printed order', {
+test('leftovers are asked of the server, and grants come before their users', {
   timeout: 300_000,
 }, async () => {
   const host = await createHost();

@@ -3,7 +3,11 @@
 import { file, type PriorChanges, type Resource, takeover, type Writer } from '../../lib/index.ts';
 
 /** Probes the resource and applies it if it differs. Returns the state that it had. */
-export async function applyPart<State>(host: Writer, part: Resource<State>, prior: PriorChanges): Promise<State> {
+export async function applyPart<State>(
+  host: Writer,
+  part: Resource<State, unknown>,
+  prior: PriorChanges,
+): Promise<State> {
   const what = `inspect ${part.id}`;
   const state = part.probe.parse((await host.run(part.probe.script, { what, reprobe: false, secret: true })).stdout);
   if (part.diff(state, prior).length > 0) await part.apply(host, state, prior);

@@ -82,8 +82,8 @@ test('a unit can give its user the group of the directory', async () => {
   await host.put('/etc/systemd/system/turn.service', '[Service]\nUser=daemon\nSupplementaryGroups=adm\n');
   await host.stub('systemctl', 'cat "/etc/systemd/system/$2"');
 
-  expect(await host.faults(tls({ owner: 'daemon' }))).toEqual([]);
-  expect(await host.faults(tls({ owner: 'bin' }))).toHaveLength(1);
+  expect(await host.finalFaults(tls({ owner: 'daemon' }))).toEqual([]);
+  expect(await host.finalFaults(tls({ owner: 'bin' }))).toHaveLength(1);
 });
 
 test.each([

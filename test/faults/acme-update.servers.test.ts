@@ -1,12 +1,19 @@
+/* evidence
+needs: no lab
+covers: [applications/certificates]
+proves:
+  An update of konverge keeps the TLS certificates and keys of the last release: hosts without a cluster
+*/
+
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { createAuthority } from '../../../applications/certificates/sign.ts';
-import { reveal, sh } from '../../../lib/index.ts';
-import { buildLastRelease, hasLastRelease } from '../../compat/releases.ts';
-import { installIn } from '../../support/install-package.ts';
-import { tempDir } from '../../support/resource-harness.ts';
-import { acmeHost, acmeOptions, nginxConfig, renewalFile } from './acme-host.ts';
+import { createAuthority } from '../../applications/certificates/sign.ts';
+import { reveal, sh } from '../../lib/index.ts';
+import { acmeHost, acmeOptions, nginxConfig, renewalFile } from '../applications/certificates/acme-host.ts';
+import { buildLastRelease, hasLastRelease } from '../compat/releases.ts';
+import { installIn } from '../support/install-package.ts';
+import { tempDir } from '../support/resource-harness.ts';
 
 const ca = await createAuthority('shop');
 const current = '/etc/ssl/acme/shop/current';

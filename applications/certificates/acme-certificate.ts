@@ -121,6 +121,7 @@ function issuedCertificate(desired: DesiredAcme): Resource<AcmeState> {
       notifies: (state) => changesCertificate(state, desired),
       faults: ({ reloads }) => describeReloads(reloads, desired),
     },
+    needsRoot: () => sh`echo "only root can read and change certbot's files"; exit 64`,
     refuse: (state) => refuseState(state, desired),
     diff: (state, prior) => listChanges(state, desired, listPendingUnits(state, desired, prior.changed(self))),
     async apply(host, state, prior) {

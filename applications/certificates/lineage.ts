@@ -56,6 +56,7 @@ export function lineageProbe(name: string): Probe<Lineage> {
   const { live, renewal, accounts } = pathsOf(name);
   const sections = joinSections([
     sh`if [ -n "$layout" ]; then printf %s "$layout"
+elif [ -d /etc/letsencrypt/archive ] && [ ! -x /etc/letsencrypt/archive ]; then : # Without root, nothing is known.
 elif [ -e ${renewal} ] || [ -n "$(ls -A ${live} 2>/dev/null)$(ls -A "$archive" 2>/dev/null)" ]; then printf other; fi`,
     sh`[ ! -f ${renewal} ] || cat ${renewal}`,
     sh`[ -n "$layout" ] || exit 0

@@ -33,7 +33,7 @@ test("nginx serves a first certificate, one with an added name, and one that cer
   expect([requests > 0, await host.countRequests()]).toEqual([true, requests]);
 
   const { undeclared } = await host.run([]);
-  expect(undeclared.find(({ type }) => type === 'acmeCertificate')).toMatchObject({
+  expect(undeclared.find(({ kind }) => kind === 'acmeCertificate')).toMatchObject({
     removal: "acmeCertificateAbsent('shop')",
   });
   expect(JSON.stringify(undeclared)).not.toContain('cannot validate');

@@ -62,6 +62,7 @@ const standInKinds: ReadonlySet<string> = new Set([
   'fetch',
   'acmePlaceholder',
   'mariadbCheck',
+  'acmeCertificate',
 ]);
 
 /** Repositories and private keys are not described, and `fetch` would write to the controller. */

@@ -1,6 +1,6 @@
 // Every public resource: those of the task library, and those for Kubernetes and applications.
 
-export { acmeCertificate, certificate } from '../../applications/certificates/index.ts';
+export { acmeCertificate, acmeCertificateAbsent, certificate } from '../../applications/certificates/index.ts';
 export { mysqlDump } from '../../applications/mysql/data/dump.ts';
 export { mysqlMigrations } from '../../applications/mysql/data/migrations.ts';
 export { mysqlRestore } from '../../applications/mysql/data/restore.ts';

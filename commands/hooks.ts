@@ -33,7 +33,6 @@ export function requireCluster({ hosts, groups }: Pick<Inventory, 'hosts' | 'gro
 
 /** The applications, by the prefix of the types of their subjects. */
 const applications: Readonly<Record<string, () => Promise<unknown>>> = {
-  acme: () => import('../applications/certificates/index.ts'),
   mysql: () => import('../applications/mysql/index.ts'),
   postgres: () => import('../applications/postgres/index.ts'),
 };

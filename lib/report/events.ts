@@ -119,8 +119,6 @@ export interface Undeclared {
   readonly name: string;
   /** The code of the resource that removes it, such as `userAbsent('ada')`. */
   readonly removal?: string;
-  /** How to remove an item that has no such code, such as a command. */
-  readonly manualRemoval?: string;
   /** What to consider before removing it. */
   readonly caution?: string;
   /** Set unless `removal` is safe to use without a look. The summary then prints it as a comment. */

@@ -15,11 +15,10 @@ export const formatUndeclaredCount = (items: readonly Undeclared[]): string =>
 
 /** Returns a line for the arguments of `ensure`. It is a comment, unless it is safe to use without a look. */
 export function formatRemovalLine(item: Undeclared): string {
-  const { removal, manualRemoval, keepReason, caution } = item;
+  const { removal, keepReason, caution } = item;
   const remarks = [...new Set([keepReason, caution])].filter(Boolean).join('; ');
   const comment = `// ${undeclaredTitle(item)}${remarks && ` (${remarks})`}`;
-  if (removal === undefined)
-    return toOneLine(`${comment}: remove it ${manualRemoval === undefined ? 'by hand' : `with ${manualRemoval}`}`);
+  if (removal === undefined) return toOneLine(`${comment}: remove it by hand`);
 
   // With a masked secret, the code would name something else.
   const isSafe = keepReason === undefined && printable(removal) === removal;

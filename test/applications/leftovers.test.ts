@@ -6,16 +6,13 @@ import { findSubjectType } from '../../lib/resources/subjects/custom-types.ts';
 
 // The first test needs a process that has not imported the applications.
 
-test.each(['postgresUser', 'mysqlUser', 'acmeCertificate'])(
-  'a leftover of the type %s loads its application',
-  async (type) => {
-    expect(findSubjectType(type)).toBeUndefined();
+test.each(['postgresUser', 'mysqlUser'])('a leftover of the type %s loads its application', async (type) => {
+  expect(findSubjectType(type)).toBeUndefined();
 
-    await kubernetesHooks.loadSubjectTypes([type]);
+  await kubernetesHooks.loadSubjectTypes([type]);
 
-    expect(findSubjectType(type)).toMatchObject({ type });
-  },
-);
+  expect(findSubjectType(type)).toMatchObject({ type });
+});
 
 test('the server of a role that has moved is a leftover, and its unit comes before its files', async () => {
   const { postgres } = await import('../../applications/postgres/index.ts');

@@ -56,7 +56,7 @@ const secretsHelp = Object.values(subcommandHelp)
 
 /** Returns whether any playbook accepts the flag. */
 function isFlag(flag: string): boolean {
-  if (/^--(?:recipient|in|key)$/.test(flag)) return secretsHelp.includes(flag);
+  if (/^--(?:recipient|in|key|replace)$/.test(flag)) return secretsHelp.includes(flag);
   return parsers.some((parse) => {
     try {
       parse([flag]);

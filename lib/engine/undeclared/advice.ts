@@ -5,23 +5,18 @@ import type { Undeclared } from '../../report/events.ts';
 import { cautionFor, remarkFor } from '../../resources/subjects/cautions.ts';
 import { secretChecksum } from '../../resources/subjects/checksums.ts';
 import type { Presence } from '../../resources/subjects/presence.ts';
-import { manualRemovalOf, removalCode } from '../../resources/subjects/removal.ts';
+import { removalCode } from '../../resources/subjects/removal.ts';
 import type { Entry } from './playbook-record.ts';
 
-type Advice = Pick<Undeclared, 'removal' | 'manualRemoval' | 'caution' | 'keepReason'>;
+type Advice = Pick<Undeclared, 'removal' | 'caution' | 'keepReason'>;
 
 /** `declared` lists what the host's playbooks declare now. */
 export function adviseOn(entry: Entry, presence: Presence, declared: readonly Entry[]): Advice {
-  const removal = removalCode(entry, declared);
   const caution =
-    presence.caution ??
-    cautionFor(removal === undefined ? { ...entry, removal: '' } : entry) ??
-    describeLoss(entry, presence) ??
-    describeDoubt(entry, presence);
+    presence.caution ?? cautionFor(entry) ?? describeLoss(entry, presence) ?? describeDoubt(entry, presence);
 
   return omitUndefined({
-    removal,
-    manualRemoval: removal === undefined ? manualRemovalOf(entry) : undefined,
+    removal: removalCode(entry, declared),
     caution: caution ?? presence.remark ?? remarkFor(entry),
     keepReason: describeOrigin(entry) ?? caution,
   });

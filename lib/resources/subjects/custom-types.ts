@@ -11,13 +11,11 @@ export interface SubjectType {
    * Returns a probe that tells whether the subject exists, or undefined if the host cannot tell. It runs before a new subject
    * is applied, and for each leftover. `declared` then lists the project's subjects: answer false if one is another name for it.
    */
-  readonly exists?: (subject: Subject, declared: readonly Subject[]) => Probe<boolean | undefined>;
+  readonly exists?: (subject: Subject, declared: readonly Subject[]) => Probe<boolean | undefined> | undefined;
   /** The types whose subjects must be removed before those of this type. */
   readonly removeAfter?: readonly string[];
   /** Whether the subject cannot outlast the other one, as a grant its user. If konverge has created that, both are its own. */
   readonly belongsTo?: (subject: Subject, other: Subject) => boolean;
-  /** How to remove a subject that has no `removal`, such as `certbot delete --cert-name shop`. It is printed in a comment. */
-  readonly manualRemoval?: (subject: Subject) => string;
 }
 
 const types = new Map<string, SubjectType>();

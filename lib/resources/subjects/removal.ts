@@ -39,7 +39,6 @@ import {
   userPresence,
   withChecksum,
 } from './presence.ts';
-import { isRemovalCall } from './stored-code.ts';
 import { engineVariable } from './subject.ts';
 
 interface Removal {
@@ -146,9 +145,8 @@ export const recordedTypes: readonly string[] = [...builtInTypes.keys()];
 /** Its code may be anything, which `cautionFor` checks. */
 const describeCustom: Describe = (subject, declared) => {
   const { removal = '', path } = subject;
-  const { exists, manualRemoval } = findSubjectType(subject.type) ?? {};
-  const code = removal === '' || (manualRemoval !== undefined && !isRemovalCall(removal)) ? undefined : removal;
-  const probe = attempt(() => exists?.(subject, declared));
+  const code = removal || undefined;
+  const probe = attempt(() => findSubjectType(subject.type)?.exists?.(subject, declared));
   if (probe !== undefined) return { code, probe: toPresenceProbe(probe) };
   return { code, probe: path === undefined ? undefined : pathPresence(path) };
 };
@@ -189,10 +187,6 @@ export function removalCode(subject: Subject, declared: readonly Subject[]): str
   // The output drops what a terminal interprets, which would leave the name of something else.
   return code && printableJson(code);
 }
-
-/** Returns how to remove a subject that has no code. */
-export const manualRemovalOf = (subject: Subject): string | undefined =>
-  attempt(() => findSubjectType(subject.type)?.manualRemoval?.(subject));
 
 export const belongsTo = (subject: Subject, other: Subject): boolean =>
   attempt(() => findSubjectType(subject.type)?.belongsTo?.(subject, other)) === true;

@@ -191,7 +191,7 @@ test.each([80, 50])('the last messages are broken between words on %i columns', 
 test('a long change is broken between words', async () => {
   const changes = [{ path: `admit ${'10.77.0.41, '.repeat(12)}and start` }];
   const lines = (await render(runOf(['web1'], [change('web1', { changes })]))).split('\n');
-  const first = lines.findIndex((line) => line.startsWith('  ± '));
+  const first = lines.findIndex((each) => each.startsWith('  ± '));
 
   expect(lines[first]).toMatch(/ 10\.77\.0\.41,$/);
   expect(lines[first + 1]).toMatch(/^ {4}10\.77\.0\.41, .* start$/);

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
-import { noHooks } from '../../../../lib/cli/hooks.ts';
+import { type Hooks, noHooks } from '../../../../lib/cli/hooks.ts';
 import { command, defineSubjectType, type Subject, sh } from '../../../../lib/index.ts';
 import { formatRemovalLine } from '../../../../lib/report/undeclared.ts';
 import { createMachine, createProject, role } from './project.ts';
@@ -13,7 +13,7 @@ const exists = ({ name, details: { server = '' } = {} }: Subject) => ({
 });
 
 defineSubjectType({ type: 'account', exists, removeAfter: ['store'] });
-defineSubjectType({ type: 'store', exists, removeAfter: ['right'], manualRemoval: ({ name }) => `dropstore ${name}` });
+defineSubjectType({ type: 'store', exists, removeAfter: ['right'] });
 defineSubjectType({ type: 'right', exists, belongsTo: ({ name }, other) => name === `of-${other.name}` });
 
 async function setUp(hooks = noHooks) {
@@ -38,7 +38,7 @@ test('subjects have an origin, are listed in the order of their types, and are f
 
   expect(await listLines()).toEqual([
     "rightAbsent('z'), // right z",
-    '// store m: remove it with dropstore m',
+    '// store m: remove it by hand',
     "accountAbsent('a'), // account a",
     "// accountAbsent('old'), // account old (it was there before its first declaration)",
   ]);
@@ -62,15 +62,10 @@ test('what was found is code if it belongs to a leftover that konverge has creat
   ]);
 });
 
-test("a type's own command replaces a recorded removal that is no code", async () => {
-  const { run, declare, listLines } = await setUp();
-  await run([role('app', declare('store', 'm', 'rm -r m'))]);
-
-  expect(await listLines()).toEqual(['// store m: remove it with dropstore m']);
-});
-
 test('the types of leftovers are loaded before they are probed', async () => {
-  const loadSubjectTypes = vi.fn(async (_types: readonly string[]) => defineSubjectType({ type: 'late', exists }));
+  const loadSubjectTypes = vi.fn<NonNullable<Hooks['loadSubjectTypes']>>(async () =>
+    defineSubjectType({ type: 'late', exists }),
+  );
   const { records, run, declare, listLines } = await setUp({ ...noHooks, loadSubjectTypes });
   await run([role('app', declare('right', 'z'))]);
   expect(loadSubjectTypes).not.toHaveBeenCalled();

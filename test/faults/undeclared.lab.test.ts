@@ -135,7 +135,8 @@ test('ten edits are named, and the printed code removes what they have left', ()
   writeProject(true);
   // The keys and the rule for 5432 fail the host.
   const code = listCode(site(2));
-  expect(code).toHaveLength(16);
+  // `userAbsent` stands for bob's own key and his membership.
+  expect(code).toHaveLength(14);
   expect(listCode(site(2, '--check', '--exit-code'))).toEqual(code);
   expect(get(8081)).toBe('one');
   expect(observe()).toEqual({

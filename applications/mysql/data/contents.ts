@@ -108,7 +108,6 @@ export const connectionFlags = ({ socket, optionFile }: MysqlServerOptions): rea
   '--max-allowed-packet=1G',
   '--comments',
   '--skip-force',
-  '--skip-xml',
 ];
 
 /** A session with the server's own settings. After a reconnection, it would have lost its lock and its transaction. */

@@ -52,7 +52,7 @@ async function readOwner(host: Writer, options: PostgresServerOptions, dump: Dum
   const pgRestore = (...flags: readonly string[]): Script =>
     sh`${asPostgres(options, sh`pg_restore ${flags}`)} <${dump.path}`;
   const script = sh`${pgRestore('--list')} >/dev/null || exit
-${pgRestore('--create', '--schema-only', '--file=-')} | sed -n 's/^ALTER DATABASE .* OWNER TO \(.*\);$//p'`;
+${pgRestore('--create', '--schema-only', '--file=-')} | sed -n 's/^ALTER DATABASE .* OWNER TO \(.*\);$/\1/p'`;
   const { code, stdout, stderr } = await host.run(script, {
     okCodes: [0, 1],
     what: `read ${dump.name}`,

@@ -31,7 +31,8 @@ export const unfinishedName = (stem: string): string => `.${stem}.unfinished`;
 const defineChecks = sh`fail() { echo "$1" >&2; exit 1; }
 has() { printf '%s\n' "$1" | grep -qx "$2"; }
 origin() { printf '%s\n' "$1" | grep -oE '[0-9]{4}-[0-9]{2}-[0-9]{2} [0-9:]{8}([.][0-9]+)?' | sort | head -n 1; }
-size() { stat -Lc %s -- "$1"; }`;
+size() { stat -Lc %s -- "$1"; }
+has_room() { stat -f -c '%b %a %S' . | awk -v size="$1" '{ exit ($1 > 0 && $2 * $3 < size) }'; }`;
 
 const refuseLoss = sh`before=$(summarize <"$previous" 2>/dev/null)
 if has "$before" rows; then
@@ -67,8 +68,7 @@ set -C
 rm -f "$unfinished" && exec 3>"$unfinished" || exit
 
 for file in ${dated} "$latest"; do [ ! -f "$file" ] || previous=$file; done
-free=$(df -Pk . | awk 'END { print $(NF - 2) }')
-[ -z "$previous" ] || [ "$free" -gt "$(($(size "$previous") / 1024))" ] || fail "$PWD has no room for another dump"
+[ -z "$previous" ] || has_room "$(size "$previous")" || fail "$PWD has no room for another dump"
 
 new=${stem}-$(date -u +%Y%m%dT%H%M%SZ)${extension}
 (cd / && ${dump}) >&3 && sync "$unfinished" || fail 'the dump has failed'

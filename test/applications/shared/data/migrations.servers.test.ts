@@ -38,12 +38,12 @@ describe.each(servers)('%s', (name) => {
   });
 
   test('a database with tables but no record needs a baseline, which an empty one ignores', async () => {
-    const { run, declare, sql, create } = await open(name);
+    const { run, declare, sql, create, isPostgres } = await open(name);
     await run(declare(both, { baseline: '001-products' }));
     expect(await sql('SELECT price FROM p')).toBe('500');
 
     await create('shop');
-    await sql(`${products}${name.startsWith('Postgres') ? 'ALTER TABLE p OWNER TO shop' : ''}`);
+    await sql(`${products}${isPostgres ? 'ALTER TABLE p OWNER TO shop' : ''}`);
     await expect(run(declare(both))).rejects.toMatchObject(withFix("baseline: '001-products'"));
     const changes = await run(declare(both, { baseline: '001-products' }));
     expect(changes).toEqual(['record 001-products as applied', 'apply 002-cents']);
@@ -70,7 +70,7 @@ describe.each(servers)('%s', (name) => {
   });
 
   test('a killed run is repeated, and two runs at once apply each migration once', async () => {
-    const { run, declare, sql, box, sleep } = await open(name);
+    const { run, declare, sql, box, sleep, isPostgres } = await open(name);
     await run(declare(first));
     const slow = declare({
       ...first,
@@ -79,7 +79,7 @@ describe.each(servers)('%s', (name) => {
     });
 
     // This client ends before the last statements, as one that is killed does.
-    const client = name.startsWith('Postgres') ? 'psql' : 'mariadb';
+    const client = isPostgres ? 'psql' : 'mariadb';
     const dying = `input=$(cat); PATH=\${PATH#*:}
 case $input in *'* 100'*) input=$(printf '%s\\n' "$input" | head -n 1; printf '%s\\n' '${client === 'psql' ? String.raw`\! kill -9 $PPID` : ''}'); code=1;; esac
 printf '%s\\n' "$input" | ${client} "$@" && exit \${code:-0}`;

@@ -19,7 +19,7 @@ export function defineServerSubject(type: string, { removeAfter, select }: Serve
     belongsTo: (subject, other) => other.type === 'mysqlUser' && isGrantOf(subject, other.name),
     exists(subject, declared) {
       const location = locate(subject);
-      if (location === undefined) return undefined;
+      if (location === undefined) return { script: sh`:`, parse: () => undefined };
 
       const query = select(location.names);
       const namesakes = declared

@@ -69,6 +69,8 @@ export const {
   line,
   lines,
   loadInventory,
+  localFile,
+  localTree,
   locally,
   loginCheck,
   main,

@@ -8,8 +8,11 @@ export const {
   mariadb,
   mysqlDatabase,
   mysqlDatabaseAbsent,
+  mysqlDump,
   mysqlGrant,
   mysqlGrantAbsent,
+  mysqlMigrations,
+  mysqlRestore,
   mysqlUser,
   mysqlUserAbsent,
 } = entryExports;

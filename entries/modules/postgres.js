@@ -8,10 +8,13 @@ export const {
   postgres,
   postgresDatabase,
   postgresDatabaseAbsent,
+  postgresDump,
   postgresExtension,
   postgresExtensionAbsent,
   postgresGrant,
   postgresGrantAbsent,
+  postgresMigrations,
+  postgresRestore,
   postgresUser,
   postgresUserAbsent,
 } = entryExports;

@@ -42,7 +42,15 @@ export function globalVariables(settings: readonly Setting[], server: MysqlServe
   return {
     kind: 'mariadbSettings',
     id: server.socket ?? unit,
-    probe: observationProbe(settings, server),
+    probe: {
+      ...observationProbe(settings, server),
+      faults(seen) {
+        // They are for --check, which skips `settingsInForce`, and has neither written the file nor set the variables.
+        const written = settings.filter(({ line }) => seen.lines.includes(line));
+        const fixed = written.filter(({ name }) => seen.variables.get(name)?.isDynamic !== true);
+        return listFaults(written, fixed, seen);
+      },
+    },
     diff: (seen) =>
       listDynamic(seen).map(({ setting, variable }) => ({
         path: setting.name,
@@ -60,22 +68,14 @@ export function globalVariables(settings: readonly Setting[], server: MysqlServe
   };
 }
 
-/** The check of the role's `withRollback`. Under --check, its faults show a setting that another file overrides. */
+/** The check of the role's `withRollback`. */
 export function settingsInForce(settings: readonly Setting[], server: MysqlServerOptions): Resource<Observation> {
   const id = 'MariaDB has the declared settings';
   const self: Resource<Observation> = {
     kind: 'mariadbCheck',
     id,
     effect: 'wait',
-    probe: {
-      ...observationProbe(settings, server),
-      faults(seen) {
-        // A dry run has neither written the file nor set the variables.
-        const written = settings.filter(({ line }) => seen.lines.includes(line));
-        const fixed = written.filter(({ name }) => seen.variables.get(name)?.isDynamic !== true);
-        return listFaults(written, fixed, seen);
-      },
-    },
+    probe: observationProbe(settings, server),
     diff(seen, prior) {
       const hasPassed = seen.noAnswer === undefined && listFaults(settings, settings, seen).length === 0;
       // `apply` ends without an error only if the faults are accepted.

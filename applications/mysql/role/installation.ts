@@ -23,10 +23,13 @@ export const printOptions: Script = sh`my_print_defaults --mysqld 2>/dev/null`;
 export const printHelp = (args: readonly string[] = []): Script =>
   sh`runuser -u mysql -- mariadbd ${args} --datadir=/nonexistent --help --verbose`;
 
-/** `plugins` are those of `INSTALL PLUGIN`, which have options too. A value that a plugin rejects only disables it. */
+/** A plugin that says this is disabled, and the program still exits 0. */
+export const rejectedValue = 'Error while setting value';
+
+/** `plugins` are those of `INSTALL PLUGIN`, which have options too. */
 export const validateFiles = (plugins: readonly string[]): Script =>
   sh`said=$(${printHelp(plugins.map((plugin) => `--plugin-load-add=${plugin}`))} 2>&1 >/dev/null) &&
-  ! echo "$said" | grep -q 'Error while setting value' || { echo "$said" | grep -vF '[Warning]' >&2; exit 1; }`;
+  ! echo "$said" | grep -q ${rejectedValue} || { echo "$said" | grep -vF '[Warning]' >&2; exit 1; }`;
 
 export interface Installation {
   readonly hasMysql: boolean;

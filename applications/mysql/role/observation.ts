@@ -2,7 +2,7 @@
 
 import { type Probe, type Script, sh } from '../../../lib/index.ts';
 import { type MysqlServerOptions, type NoAnswer, notInstalled, parseAnswer, queryScript } from '../server.ts';
-import { printHelp, printOptions, settingsPath } from './installation.ts';
+import { printHelp, printOptions, rejectedValue, settingsPath } from './installation.ts';
 import { listLines, nameOf, type Setting } from './settings.ts';
 import { parseVariables, type Variables, variablesQuery } from './variables.ts';
 
@@ -31,8 +31,9 @@ const separator = '\n#\tnext part\n';
 export function observationProbe(settings: readonly Setting[], server: MysqlServerOptions): Probe<Observation> {
   // Other options may hold a password.
   const names = `(loose[-_]|skip[-_])?(${settings.map(({ name }) => name.replaceAll('_', '[-_]')).join('|')})`;
+  // In place of a value that a plugin rejects, the table would have the default.
   const tableOf = (args: readonly string[]): Script =>
-    sh`${printHelp(args)} 2>/dev/null | sed -n '/^------/,/^$/p' | grep -iE ${`^${names}( |$)`}`;
+    sh`${printHelp(args)} 2>&1 | sed -n -e ${`/${rejectedValue}/q`} -e '/^------/,/^$/p' | grep -iE ${`^${names}( |$)`}`;
   const parts = [
     sh`cat ${settingsPath} 2>/dev/null`,
     sh`${printOptions} | grep -iE ${`^--${names}(=|$)`} | cut -c 3-`,

@@ -52,7 +52,13 @@ function parseInteger(value: string): bigint | undefined {
 }
 
 const isInteger = ({ type }: Variable): boolean => type.includes('INT');
-const isOff = (value: string): boolean => /^(0|off|false)$/i.test(value);
+
+/** A start takes any other text, such as `yes`, for OFF. The value of `log_bin` names the log's files. */
+function toBoolean({ name, value, argument }: Setting): string | undefined {
+  if (name === 'log_bin' && argument.includes('=')) return /^(0|off|false)$/i.test(value) ? undefined : 'ON';
+  if (/^(1|on|true)$/i.test(value)) return 'ON';
+  return /^(0|off|false)$/i.test(value) ? 'OFF' : undefined;
+}
 
 /** Returns the value for `SET GLOBAL`. The server rejects a text that is not of the variable's type. */
 export function toLiteral({ value }: Setting, variable: Variable): string {
@@ -70,7 +76,7 @@ export function hasValue(setting: Setting, variables: Variables, parsed: string 
   const { type, value } = variable;
   if (isInteger(variable)) return hasInteger(setting, variable, variables);
   if (type === 'DOUBLE') return Math.abs(Number(value) - Number(setting.value)) < 1e-6;
-  if (type === 'BOOLEAN') return isOff(value) === isOff(setting.value);
+  if (type === 'BOOLEAN') return value === toBoolean(setting);
   if (type === 'FLAGSET') return toWords(setting.value).isSubsetOf(toWords(value));
   if (type === 'VARCHAR') return value.replace(/\/$/, '') === setting.value.replace(/\/$/, '');
   return toWords(parsed || setting.value).symmetricDifference(toWords(value)).size === 0;

@@ -28,7 +28,10 @@ export function hostWith(environment: RunEnvironment, shell: Shell = 'dash') {
     const changes = await run(resources);
     expect(predicted, 'what --check listed').toEqual(changes);
     expect(await run(resources), 'the second run').toEqual([]);
-    return changes.map(({ path, from, to }) => (to === undefined ? path : `${path} ${from} → ${to}`));
+    return changes.map(({ path, from, to }) => {
+      if (to === undefined) return path;
+      return from === undefined ? `${path}: ${to}` : `${path} ${from} → ${to}`;
+    });
   }
 
   return { session, hosts, run, converge };

@@ -61,7 +61,7 @@ describe.each(flavors)('%s', (flavor) => {
     expect(error.details.id).toBe('mysql-several-servers');
     for (const { socket } of servers.values()) expect(error.message).toContain(socket);
 
-    const changes = ['drop database with its data', `server undefined → ${server.socket}`];
+    const changes = ['drop database with its data', `server: ${server.socket}`];
     expect(await host.run([acceptNotes(k.mysqlDatabaseAbsent('kept'), 'mysql-several-servers')], true)).toHaveLength(2);
     expect(await host.converge(k.mysqlDatabaseAbsent('kept', { optionFile }))).toEqual(changes);
   });

@@ -279,9 +279,10 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
     await setGlobal('sql_mode', "'ANSI,NO_BACKSLASH_ESCAPES,PAD_CHAR_TO_FULL_LENGTH'", 'DEFAULT');
 
     const options = { optionFile, password: secret(first), database: 'ü_\\', privileges: ['ALL'] };
+    const named = `server: ${server.socket}`;
     expect(
       await host.converge(mysqlUser('ü\\', options), mysqlDatabase('ü_\\', options), mysqlGrant('ü\\', options)),
-    ).toEqual([...userCreation, 'create database', 'grant ALL']);
+    ).toEqual([...userCreation, named, 'create database', named, 'grant ALL', named]);
     expect(await canLogIn('ü\\', first)).toBe(true);
   });
 

@@ -45,13 +45,18 @@ test('leftovers are named, without code that drops a database', async () => {
   expect(await listLeftovers(...absent, k.mysqlDatabaseAbsent('shop'))).toEqual([]);
 });
 
-test("--check knows that the removal of a user ends its grants as leftovers, and not another account's", async () => {
-  const hosts = describedHost();
+test("the removal of a user also ends its grants as leftovers, and not another account's", async () => {
+  // This server has only the grant for localhost. The names in a query are in hex.
+  const answer = (_host: string, script: string) =>
+    script.includes('next server')
+      ? `#\tserver\n1\t0\n#\tquery\n${script.includes(Buffer.from('localhost').toString('hex')) ? 'SELECT\tNO' : ''}\n#\tend`
+      : undefined;
+  const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {}, answer });
   const other = k.mysqlGrant('shop', { database: 'shop', privileges: ['SELECT'] });
   await hosts.run(role(...shop, other), 'db1', { playbook: 'site' });
 
   const step = role(k.mysqlUserAbsent('shop', { host: '%' }), k.mysqlDatabase('shop'));
-  const { undeclared } = await hosts.run(step, 'db1', { playbook: 'site', check: true });
+  const { undeclared } = await hosts.run(step, 'db1', { playbook: 'site' });
 
   expect(undeclared.map(({ name }) => name)).toEqual(['shop@localhost on shop']);
 });

@@ -70,10 +70,11 @@ test('a setting that is not in force fails the host, which keeps its previous fi
     [{ max_conections: 1 }, 'unknown variable'],
     [{ max_connections: 'lots' }, 'Incorrect argument type'],
     [{ max_connections: 5 }, "can't be set to the value"],
+    [{ local_infile: 'yes' }, "can't be set to the value"],
     [{ innodb_flush_method: 'none' }, 'Error while setting value'],
   ]) {
     const error = await host.run({ ...base, ...settings }).catch((thrown) => thrown);
-    expect(`${error.message} ${error.details.said}`).toContain(message);
+    expect(`${error} ${error.details?.said}`).toContain(message);
     expect(await describe()).toEqual(before);
   }
 

@@ -1,23 +1,15 @@
+import { execFile } from 'node:child_process';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { expect, onTestFinished, test } from 'vitest';
 import * as current from '../../../entries/mysql.ts';
-import { secret } from '../../../lib/index.ts';
+import { type Subject, secret } from '../../../lib/index.ts';
 import { presenceProbe } from '../../../lib/resources/subjects/removal.ts';
-import { fakeFacts, host } from '../../../lib/testing/hosts.ts';
 import { buildLastRelease, hasLastRelease } from '../../compat/releases.ts';
 import { startMysql } from '../../support/mysql-server.ts';
-import { runOn, sessionOn } from '../../support/resource-harness.ts';
+import { runOn } from '../../support/resource-harness.ts';
 import { hostWith } from './host.ts';
-
-const password = 'first word';
-
-const declare = (k, toSecret, socket: string) => [
-  k.mysqlDatabase('my_shop', { socket }),
-  ...['shop', 'admin'].map((name) => k.mysqlUser(name, { socket, host: '%', password: toSecret(password) })),
-  k.mysqlGrant('shop', { socket, host: '%', database: 'my_shop', privileges: ['ALL'] }),
-  k.mysqlGrant('shop', { socket, host: '%', database: 'test_my_shop', privileges: ['ALL'] }),
-  k.mysqlGrant('shop', { socket, host: '%', database: '*', privileges: ['PROCESS'] }),
-];
+import { declareShop, password } from './last-release.ts';
 
 test.runIf(hasLastRelease()).each(['MariaDB', 'MySQL 8.4'] as const)(
   '%s: the users and databases of the last release lose no access',
@@ -26,22 +18,10 @@ test.runIf(hasLastRelease()).each(['MariaDB', 'MySQL 8.4'] as const)(
     const collation = ['--character-set-server=utf8mb4', '--collation-server=utf8mb4_unicode_ci'];
     const [release, server] = await Promise.all([buildLastRelease(), startMysql(flavor, collation)]);
     onTestFinished(() => server.stop());
-    const load = (path: string) => import(join(release, path));
-    const [old, oldMysql, oldTesting] = await Promise.all(
-      ['lib/index.ts', 'applications/mysql/index.ts', 'lib/testing/test-hosts.ts'].map(load),
-    );
 
-    const view = host('db1', '192.0.2.11');
-    const oldHosts = oldTesting.realHosts([view], async () => ({
-      host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
-      session: sessionOn('dash', server.environment, view.name),
-      facts: fakeFacts(view, 'debian'),
-    }));
-    const oldResources = declare(oldMysql, old.secret, server.socket);
-    await oldHosts.run(
-      old.tasks('shop', ({ ensure }) => ensure(oldResources)),
-      view.name,
-    );
+    const args = [join(import.meta.dirname, 'last-release.ts'), release, server.socket];
+    const { stdout } = await promisify(execFile)(process.execPath, args, server.environment);
+    const subjects: readonly Subject[] = JSON.parse(stdout);
     await server.sql(
       `GRANT ALL ON *.* TO admin@'%' WITH GRANT OPTION; GRANT USAGE ON *.* TO shop@'%' WITH GRANT OPTION`,
     );
@@ -49,7 +29,7 @@ test.runIf(hasLastRelease()).each(['MariaDB', 'MySQL 8.4'] as const)(
     const describe = () =>
       server.sql("SHOW GRANTS FOR shop@'%'; SHOW GRANTS FOR admin@'%'; SHOW CREATE DATABASE my_shop");
     const before = await describe();
-    expect(await hostWith(server.environment).run(declare(current, secret, server.socket))).toEqual([]);
+    expect(await hostWith(server.environment).run(declareShop(current, secret, server.socket))).toEqual([]);
 
     await server.restart();
     expect(await describe()).toBe(before);
@@ -60,8 +40,8 @@ test.runIf(hasLastRelease()).each(['MariaDB', 'MySQL 8.4'] as const)(
     // Its records have only the names of their subjects.
     const listStates = () =>
       Promise.all(
-        oldResources.map(async ({ traits }) => {
-          const probe = presenceProbe(traits.subjects[0]);
+        subjects.map(async (subject) => {
+          const probe = presenceProbe(subject);
           return probe.parse((await runOn('dash', probe.script, server.environment)).stdout).state;
         }),
       );

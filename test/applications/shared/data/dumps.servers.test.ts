@@ -55,7 +55,9 @@ describe.each(servers)('%s', (name) => {
     // The restored database is the one of the earlier dumps, and its own dump can be restored.
     expect(await dumpNow()).toEqual(succeeded);
     await create('copy');
-    await box.sh(sh`head -c -30 ${path} >/srv/cut; echo 'SELECT 1;' >/srv/text`);
+    // PostgreSQL 18 repeats its table of contents after the data.
+    const length = name === 'PostgreSQL 18' ? Math.floor(Number(await box.sh(sh`wc -c <${path}`)) / 2) : -30;
+    await box.sh(sh`head -c ${length} ${path} >/srv/cut; echo 'SELECT 1;' >/srv/text`);
     for (const bad of ['/srv/cut', '/srv/text'])
       await expect(run(restore({ path: bad }, 'copy'))).rejects.toMatchObject({
         code: expect.stringMatching(/^(Refused|CommandFailed)$/),

@@ -76,7 +76,7 @@ export interface Work {
   readonly host: Writer;
   readonly contents: Contents;
   /** Asks the server again. */
-  readContents(): Promise<Contents>;
+  readonly readContents: () => Promise<Contents>;
 }
 
 export interface Task {

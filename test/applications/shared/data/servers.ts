@@ -100,13 +100,13 @@ export async function open(name: ServerName) {
     /** A change that depends on an earlier step ends with `?`. */
     check: (...resources: readonly AnyResource[]) => list(resources, true),
     /** Replaces the files of the migrations, and returns their resource. */
-    declare(files: Readonly<Record<string, string>>, options = {}, database = 'shop') {
+    declare: (files: Readonly<Record<string, string>>, options = {}, database = 'shop') => {
       rmSync(from, { recursive: true, force: true });
       mkdirSync(from);
       for (const [file, sql] of Object.entries(files)) writeFileSync(join(from, `${file}.sql`), sql);
       return server.migrations({ from, ...options }, database);
     },
-    async runJob(resources: readonly AnyResource[]) {
+    runJob: async (resources: readonly AnyResource[]) => {
       const { code, stderr } = await runOn('dash', sh`sh -c ${await commandOf(resources)}`, environment);
       return { code, said: stderr.toString() };
     },

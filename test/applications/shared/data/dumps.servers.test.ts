@@ -21,7 +21,7 @@ async function openWithDumps(name: ServerName) {
   return {
     ...server,
     dumpNow: () => server.runJob(dump),
-    notes: () => box.notes(dump[0]!),
+    notes: () => (dump[0] === undefined ? undefined : box.notes(dump[0])),
     latest: () => box.sh(sh`echo ${directory}/*-latest.*`),
     listDumps: async () => (await box.sh(sh`ls ${directory} | grep -oE '[0-9]{6}Z|latest'`)).split('\n'),
     checksums: () => box.sh(sh`cd ${directory} && cksum *`),

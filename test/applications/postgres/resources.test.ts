@@ -84,6 +84,7 @@ test('the dry run, the run and later runs agree that the grants of a dropped dat
   }
   const grants = ['shop', 'blog'].map((database) => k.postgresGrant('ada', { database, access: 'read' }));
   await listLeftovers([...grants, k.postgresExtension('citext', inShop)]);
+  expect(await listLeftovers([])).toHaveLength(3);
 
   const drop = [k.postgresDatabaseAbsent('shop')];
   expect(await listLeftovers(drop, true)).toEqual(['ada on blog.public']);

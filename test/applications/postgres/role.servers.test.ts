@@ -57,7 +57,7 @@ test('settings are in force, or the host fails', async () => {
 
   // A key that only root can read, and settings that only the start of TLS rejects.
   const issue = issueCertificate('/etc/ssl/db');
-  const tls = { ssl_cert_file: '/etc/ssl/db.crt', ssl_key_file: '/etc/ssl/db.key' };
+  const tls = { work_mem: '6MB', ssl_cert_file: '/etc/ssl/db.crt', ssl_key_file: '/etc/ssl/db.key' };
   await server.sh(issue);
   expect(await failure(server.deploy({ settings: tls }))).toMatch(/rolled back.*could not load private key file/s);
   expect(await failure(server.deploy({ settings: { ssl_ciphers: 'NONE' } }))).toMatch('could not set the cipher list');
@@ -83,7 +83,9 @@ test('settings are in force, or the host fails', async () => {
   // What goes wrong later is drift.
   await server.sh(sh`chown root /etc/ssl/db.key`);
   await server.sql("ALTER ROLE ALL SET work_mem = '5MB'");
-  expect(await failure(server.deploy({ settings: tls }, [], true))).toMatch('would not start again');
+  expect(await failure(server.deploy({ settings: tls }, [], true))).toMatch(
+    /overridden by ALTER ROLE ALL.*would not start again/s,
+  );
   await server.sh(sh`chown postgres /etc/ssl/db.key`);
 
   const faults = await failure(server.deploy({ settings: { listen_addresses: 'localhost,192.0.2.77' } }));
@@ -124,7 +126,7 @@ test('rules decide who logs in, or the host fails', async () => {
   await server.sql('CREATE ROLE staff ROLE shop; CREATE DATABASE old; REVOKE CONNECT ON DATABASE old FROM PUBLIC');
   await server.sh(sh`sed -i '1i host all +staff ${address}/32 trust' ${rulesFile}`);
   const access = [rule('shop', address), rule('+staff'), { ...rule('monitor'), database: 'old' }];
-  expect((await failure(server.deploy({ access }))).match(/.*(?= \[postgres-rule-ineffective\])/g)).toEqual([
+  expect((await failure(server.deploy({ access }))).match(/.+(?= \[postgres-rule-ineffective\])/g)).toEqual([
     `the rule for shop on shop from ${address} is hidden by ${rulesFile}:1 (trust)`,
     'an access rule names "+staff", and there is no user or database of that name',
     'an access rule names monitor, who may not connect to old',

@@ -68,7 +68,10 @@ done`);
         await ensure(resources);
       });
       const { appliedChanges, notes } = await host.hosts.run(step, 'web1', { check });
-      const planned = appliedChanges.map((each) => [each.name, each.changes.map(({ path }) => path)] as const);
+      // A wait whose first check is slow is listed too.
+      const planned = appliedChanges
+        .filter((each) => !each.name.startsWith('gate '))
+        .map((each) => [each.name, each.changes.map(({ path }) => path)] as const);
       return { changes: Object.fromEntries(planned), notes };
     },
   };

@@ -11,9 +11,9 @@ export interface LoginView {
   readonly accounts: readonly StoredAccount[];
   readonly network: Network;
   readonly variables: ReadonlyMap<string, string>;
-  hasPassword(other: StoredAccount): boolean;
+  readonly hasPassword: (other: StoredAccount) => boolean;
   /** Returns the id of the resource for another account of this server. */
-  idOf(other: StoredAccount): string;
+  readonly idOf: (other: StoredAccount) => string;
 }
 
 export const listLoginFaults = (view: LoginView): readonly Fault[] => [

@@ -9,7 +9,7 @@ export type Names = Readonly<Record<string, string | undefined>>;
 interface ServerSubject {
   readonly removeAfter: readonly string[];
   /** Returns a query that has a row if the subject exists. */
-  select(names: Names): string;
+  readonly select: (names: Names) => string;
 }
 
 export function defineServerSubject(type: string, { removeAfter, select }: ServerSubject): void {

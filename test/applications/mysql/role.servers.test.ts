@@ -80,7 +80,9 @@ test('a setting that is not in force fails the host, which keeps its previous fi
 
   await host.put('/etc/mysql/mariadb.conf.d/tuning.cnf', '[mysqld]\nmax-connections = 70\n');
   for (const check of [true, false])
-    await expect(host.run(base, check)).rejects.toThrow('max_connections: a later option file overrides it with 70');
+    await expect(host.run(base, check)).rejects.toThrow(
+      'max_connections: a later option file overrides it with max-connections=70',
+    );
   await host.sh(sh`rm /etc/mysql/mariadb.conf.d/tuning.cnf; sed -i.old '/mariadb.conf.d/d' /etc/mysql/mariadb.cnf`);
   await expect(host.run(base)).rejects.toThrow(`the server does not read ${path}`);
   await host.sh(sh`mv /etc/mysql/mariadb.cnf.old /etc/mysql/mariadb.cnf`);

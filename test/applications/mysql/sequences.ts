@@ -156,7 +156,7 @@ export async function runHistories(server: MysqlServer, count: number) {
       }
 
       result.successes += isLast ? 0 : 1;
-      expect(await run(lane.declare(declared), true), context).toEqual([]);
+      expect(await run(lane.declare(declared), true), `--check; ${context}`).toEqual([]);
       const check = () =>
         lane.expectAccess(declared).catch((cause: unknown) => Promise.reject(new Error(context, { cause })));
       await check();

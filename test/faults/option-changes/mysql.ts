@@ -10,7 +10,7 @@ const onMariadb = {
     await addMariadb(host);
     return host;
   },
-  prepare: sh`mariadb -e 'CREATE USER ada@localhost'`,
+  prepare: sh`mariadb -e 'CREATE USER ada@localhost; CREATE DATABASE my_shop'`,
   ignore: /^\/etc\/mysql/,
   observe: sh`mariadb -N -e 'SELECT * FROM information_schema.SCHEMATA; SHOW GRANTS FOR ada@localhost'`,
 };

@@ -62,7 +62,7 @@ const repository = ({ folder }: Fixtures) =>
 const pip = ({ folder }: Fixtures) =>
   k.pip(`${work}/venv`, { packages: ['tool'], env: { PIP_NO_INDEX: '1', PIP_FIND_LINKS: `${folder}/wheels` } });
 const withSql = (sql: string) => () => sh`mariadb -e ${sql}`;
-const withGrant = withSql('CREATE USER al@localhost; GRANT INSERT ON shop.* TO al@localhost');
+const withGrant = withSql('CREATE DATABASE shop; CREATE USER al@localhost; GRANT INSERT ON shop.* TO al@localhost');
 const sleeper = '[Service]\nExecStart=/bin/sleep 1000\n';
 const unit = () => k.unit('app.service', { content: sleeper });
 const timer = () => k.timer('job', { run: sh`true`, onCalendar: 'yearly' });

@@ -23,7 +23,7 @@ export {
   KonvergeError,
   refused,
 } from './core/errors.ts';
-export type { Fault, HostDeclarations } from './core/faults.ts';
+export { type Fault, fault, type HostDeclarations, refuseFault } from './core/faults.ts';
 export { checkHostData } from './core/host-data.ts';
 export { isSecret, redact, reveal, type Secret, secret, secretText } from './core/secret.ts';
 export { masked } from './core/secret-mask.ts';

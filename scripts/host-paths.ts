@@ -105,6 +105,11 @@ export const hostPaths: readonly HostPaths[] = [
     content: 'Records of what is installed, and of unfinished operations',
   },
   {
+    paths: ['/etc/ssl/acme', '/etc/letsencrypt/renewal-hooks/deploy/konverge-*'],
+    hosts: 'Those with `acmeCertificate`',
+    content: 'A placeholder with its **private key**, records of requests and reloads, and the deploy hook',
+  },
+  {
     paths: ['/var/cache/konverge', ...inStateDir('etcd-programs packages')],
     hosts: 'Any',
     content: "Downloads, and kubeadm's cached output",

@@ -15,6 +15,8 @@ export interface Signer {
   readonly key: KeyObject;
   /** The intermediate certificates, which a server must send after its own. */
   readonly chain: string;
+  /** The CA's certificate, and those of its issuers as far as they are given. */
+  readonly path: readonly X509Certificate[];
 }
 
 const fix = 'create a CA with `npx konverge secrets ca --in FILE --key PATH`';
@@ -38,7 +40,13 @@ export function readAuthority(title: string, ca: CertificateAuthority): Signer {
     throw badInput(`${title}: ca.key does not belong to ca.certificate`, { fix: 'set both from the same CA' });
 
   const intermediates = all.filter(({ subject, issuer }) => subject !== issuer);
-  return { certificate, key, chain: intermediates.join('') };
+  return { certificate, key, chain: intermediates.join(''), path: pathFrom(certificate, all) };
+}
+
+function pathFrom(certificate: X509Certificate, candidates: readonly X509Certificate[]): readonly X509Certificate[] {
+  const others = candidates.filter((other) => other !== certificate);
+  const issuer = others.find((other) => certificate.checkIssued(other));
+  return issuer === undefined ? [certificate] : [certificate, ...pathFrom(issuer, others)];
 }
 
 function parseKey(pem: string): KeyObject | undefined {

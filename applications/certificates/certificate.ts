@@ -1,12 +1,28 @@
 import { createPublicKey, hash } from 'node:crypto';
 import { posix } from 'node:path';
-import { badInput, type Change, file, lines, type Resource, refused, type Writer } from '../../lib/index.ts';
+import {
+  badInput,
+  type Change,
+  type Fault,
+  fault,
+  file,
+  type KonvergeError,
+  lines,
+  type Resource,
+  refused,
+  refuseFault,
+  type Script,
+  type Writer,
+} from '../../lib/index.ts';
 import { type CertificateAuthority, readAuthority, type Signer } from './authority.ts';
-import { type KeyPairState, keyPairFiles, keyPairProbe, refuseKeyPair } from './key-pair.ts';
+import { describeClosedDirectories, printClosedDirectories } from './key-access.ts';
+import { applyKey, type KeyPairState, keyPairFiles, keyPairProbe, refuseKeyPair } from './key-pair.ts';
 import { checkNames, formatNames, namesOf } from './names.ts';
-import { printPublicKey, printSelfSigned } from './openssl.ts';
-import { daysLeft, expiryDate, lifetimeInDays } from './pem.ts';
-import type { Terms } from './sign.ts';
+import { printPublicKey, printSelfSigned, type Terms, usageIds } from './openssl.ts';
+import { isOwnCertificate } from './origin.ts';
+import { keepCopy } from './parts.ts';
+import { daysLeft, expiryDate, lifetimeInDays, printCertificates } from './pem.ts';
+import { assertAccepted, describeRejection, describeWeakKey, printVerification } from './verify.ts';
 
 export interface CertificateOptions {
   /** The path of the private key. A missing key is generated on the host, and an existing one is never replaced. */
@@ -25,6 +41,8 @@ export interface CertificateOptions {
   readonly renewBefore?: number | undefined;
   /** The certificate can also authenticate a client. */
   readonly client?: boolean | undefined;
+  /** Allows the replacement of a certificate that konverge did not make. It is copied first. */
+  readonly takeOver?: boolean | undefined;
 }
 
 interface DesiredCertificate extends Terms {
@@ -32,8 +50,7 @@ interface DesiredCertificate extends Terms {
   readonly signer: Signer | undefined;
 }
 
-const serverAuth = '1.3.6.1.5.5.7.3.1';
-const clientAuth = '1.3.6.1.5.5.7.3.2';
+const { serverAuth, clientAuth } = usageIds;
 const maxDays = 36_500;
 
 /**
@@ -57,15 +74,16 @@ export function certificate(path: string, options: CertificateOptions): Resource
     traits: { paths: 'write', hasOneContent: true },
     evidence: { paths: [files.certificate, files.key].flatMap(({ evidence }) => evidence?.paths ?? []), digest },
     probe: {
-      ...keyPairProbe(files),
+      ...keyPairProbe(files, printUsability(path, options, desired)),
       notes: (state) => describeExpiringCa(state, signer),
       noteId: () => 'ca-expires',
+      faults: (state) => describeUsability(state, options, desired),
     },
     needsRoot: (changes) => lines(...[files.certificate, files.key].flatMap((part) => part.needsRoot?.(changes) ?? [])),
-    refuse(state) {
-      if (signer === undefined || daysLeft(signer.certificate, state.now) > 0) return refuseKeyPair(files, state);
-      return refused(`the CA expired on ${expiryDate(signer.certificate)}`, { fix: 'set `ca` to a new one' });
-    },
+    refuse: (state) =>
+      refuseExpiredCa(state, signer) ??
+      refuseKeyPair(files, state) ??
+      (options.takeOver === true ? undefined : refuseForeign(path, state, desired)),
     diff(state, prior) {
       const keyChanges =
         state.keyFile.type === 'absent'
@@ -73,20 +91,74 @@ export function certificate(path: string, options: CertificateOptions): Resource
           : files.key.diff(state.keyFile, prior).map((change) => ({ ...change, path: `key ${change.path}` }));
 
       const issuance = planIssuance(state, desired);
-      return [...keyChanges, ...(issuance ? [issuance] : files.certificate.diff(state.certificateFile, prior))];
+      if (issuance === undefined) return [...keyChanges, ...files.certificate.diff(state.certificateFile, prior)];
+      return [
+        ...keyChanges,
+        ...(isForeign(state) ? [{ path: `back up ${path} (not written by konverge)` }] : []),
+        issuance,
+      ];
+    },
+    async explain(host, changes) {
+      if (signer !== undefined) await assertAccepted(host, desired, signer);
+      return changes;
     },
     async apply(host, state, prior) {
       if (!state.hasOpenssl) throw refused('openssl is not installed', { fix: "ensure pkg('openssl') first" });
-      if (files.key.diff(state.keyFile, prior).length > 0) await files.key.apply(host, state.keyFile, prior);
+      if (files.key.diff(state.keyFile, prior).length > 0) await applyKey(host, files.key, state.keyFile, prior);
 
       if (planIssuance(state, desired) !== undefined) {
         const content = await issue(host, options.key, desired);
+        if (state.certificateFile.type === 'file' && !state.certificates.slice(0, 1).some(isOwnCertificate))
+          await keepCopy(host, path, prior);
         await file(path, { content }).apply(host, { type: 'absent' }, prior);
       } else if (files.certificate.diff(state.certificateFile, prior).length > 0) {
         await files.certificate.apply(host, state.certificateFile, prior);
       }
     },
   };
+}
+
+const isForeign = ({ certificates: [current], hasUnknownContent }: KeyPairState): boolean =>
+  current === undefined ? hasUnknownContent : !isOwnCertificate(current);
+
+function refuseForeign(path: string, state: KeyPairState, desired: DesiredCertificate): KonvergeError | undefined {
+  const reason = isForeign(state) ? findReasonToReplace(state, desired) : undefined;
+  if (reason === undefined) return undefined;
+
+  const issuer = state.certificates[0]?.issuer.replaceAll('\n', ', ');
+  return refuseFault(
+    fault('foreign-file', {
+      message:
+        issuer === undefined
+          ? `${path} is no PEM certificate, and konverge did not write it`
+          : `${path} holds a certificate from ${issuer} that konverge did not make, and would be replaced (${reason})`,
+      fix: 'use another path, or set takeOver: true, which keeps a copy',
+    }),
+  );
+}
+
+function refuseExpiredCa({ now }: KeyPairState, signer: Signer | undefined): KonvergeError | undefined {
+  if (signer === undefined || daysLeft(signer.certificate, now) > 0) return undefined;
+  return refused(`the CA expired on ${expiryDate(signer.certificate)}`, { fix: 'set `ca` to a new one' });
+}
+
+/** Prints what would keep a service from reading the key, or a client from accepting the certificate. */
+function printUsability(path: string, options: CertificateOptions, desired: DesiredCertificate): Script {
+  const { signer } = desired;
+  const verification = signer === undefined ? [] : [printVerification(printCertificates(path), desired, signer)];
+  return lines(...verification, printClosedDirectories(options.key, options));
+}
+
+function describeUsability(
+  { certificates: [current], findings }: KeyPairState,
+  options: CertificateOptions,
+  terms: Terms,
+): readonly Fault[] {
+  return [
+    describeRejection(findings, terms),
+    current && describeWeakKey(current, options.key),
+    ...describeClosedDirectories(findings, options.key, options),
+  ].filter((found) => found !== undefined);
 }
 
 function checkOptions(path: string, options: CertificateOptions): DesiredCertificate {

@@ -1,8 +1,19 @@
 // The two files of a certificate. `file` inspects and writes them, so they are as safe from links and partial writes.
 
-import { createPublicKey, type KeyObject, type X509Certificate } from 'node:crypto';
-import { file, type KonvergeError, type PriorChanges, type Probe, refused, secretText, sh } from '../../lib/index.ts';
+import { createPublicKey, hash, type KeyObject, type X509Certificate } from 'node:crypto';
+import {
+  file,
+  KonvergeError,
+  type PriorChanges,
+  type Probe,
+  refused,
+  type Script,
+  secretText,
+  sh,
+  type Writer,
+} from '../../lib/index.ts';
 import { generateKey, printPublicKey } from './openssl.ts';
+import { unknownContentProbe } from './origin.ts';
 import { parseCertificates, printCertificates } from './pem.ts';
 import { joinSections, splitSections } from './sections.ts';
 
@@ -17,6 +28,7 @@ export interface KeyPairFiles {
 
 export interface KeyPairState {
   readonly certificateFile: FileState;
+  /** An empty file counts as absent. */
   readonly keyFile: FileState;
   /** The host's own certificate comes first. */
   readonly certificates: readonly X509Certificate[];
@@ -24,6 +36,10 @@ export interface KeyPairState {
   readonly publicKey: KeyObject | undefined;
   readonly hasOpenssl: boolean;
   readonly isKeyInCertificateFile: boolean;
+  /** The file of the certificate holds something else, which konverge has not written. */
+  readonly hasUnknownContent: boolean;
+  /** The output of the checks that were passed to `keyPairProbe`. */
+  readonly findings: string;
   /** The controller's time. */
   readonly now: number;
 }
@@ -52,25 +68,49 @@ export function keyPairFiles(path: string, key: string, owner?: string, group?: 
   };
 }
 
-export function keyPairProbe({ certificate, key }: KeyPairFiles): Probe<KeyPairState> {
-  const script = joinSections(
+/** Generates a missing key, or sets the owner and mode of an existing one. @throws CommandFailed */
+export async function applyKey(host: Writer, key: File, state: FileState, prior: PriorChanges): Promise<void> {
+  try {
+    await key.apply(host, state, prior);
+  } catch (error) {
+    if (!(error instanceof KonvergeError && error.message.startsWith('validation failed'))) throw error;
+    const { said = '' } = error.details;
+    throw new KonvergeError('CommandFailed', `cannot generate the key ${key.id}`, {
+      said,
+      fix: /space|quota/i.test(said) ? 'free space on that file system (df -h), then run again' : 'check openssl',
+      touched: false,
+    });
+  }
+}
+
+const emptyChecksum = hash('sha256', '');
+
+export function keyPairProbe({ certificate, key }: KeyPairFiles, checks: Script): Probe<KeyPairState> {
+  const unknownContent = unknownContentProbe(certificate.id);
+  const script = joinSections([
     certificate.probe.script,
     key.probe.script,
     printCertificates(certificate.id),
     sh`[ ! -f ${key.id} ] || ${printPublicKey(key.id)} 2>/dev/null || :`,
     sh`command -v openssl || :`,
     sh`[ ! -f ${certificate.id} ] || grep -l 'PRIVATE KEY-----' ${certificate.id} || :`,
-  );
+    unknownContent.script,
+    checks,
+  ]);
 
   function parse(out: Buffer): KeyPairState {
-    const [certificateFile, keyFile, pem = '', publicKey, openssl, combined] = splitSections(out);
+    const [certificateFile, keyFile, pem = '', publicKey, openssl, combined, unknown = '', findings = ''] =
+      splitSections(out);
+    const keyState = key.probe.parse(Buffer.from(keyFile || 'absent\n'));
     return {
       certificateFile: certificate.probe.parse(Buffer.from(certificateFile || 'absent\n')),
-      keyFile: key.probe.parse(Buffer.from(keyFile || 'absent\n')),
+      keyFile: keyState.type === 'file' && keyState.sha256 === emptyChecksum ? { type: 'absent' } : keyState,
       certificates: parseCertificates(pem),
       publicKey: publicKey ? createPublicKey(publicKey) : undefined,
       hasOpenssl: Boolean(openssl),
       isKeyInCertificateFile: Boolean(combined),
+      hasUnknownContent: unknownContent.parse(Buffer.from(unknown)),
+      findings,
       now: Date.now(),
     };
   }

@@ -5,7 +5,8 @@ import { isIP } from 'node:net';
 import { domainToASCII } from 'node:url';
 import { badInput } from '../../lib/index.ts';
 
-const dnsName = /^(?:\*\.)?(?:\w[\w-]{0,62}\.)*[a-z_][\w-]{0,62}$/;
+/** A name that ends in a number is a mistyped address. */
+const dnsName = /^(?:\*\.)?(?:\w[\w-]{0,62}\.)*(?!\d+$)\w[\w-]{0,62}$/;
 
 /** Returns a name in lowercase ASCII, or an address in its shortest form. Anything else gives undefined. */
 function normalizeName(name: string): string | undefined {

@@ -6,7 +6,7 @@ import { type Script, sh } from '../../lib/index.ts';
 export const msPerDay = 86_400_000;
 
 /** Prints the certificates of a file, and never a key that the file also holds. */
-export const printCertificates = (path: string): Script =>
+export const printCertificates = (path: string | Script): Script =>
   sh`[ ! -f ${path} ] || sed -n '/^-----BEGIN CERTIFICATE-----/,/^-----/p' ${path}`;
 
 /** Returns the certificates in a text, or none if one of them is damaged. */

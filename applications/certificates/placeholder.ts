@@ -1,6 +1,7 @@
 import { type Resource, sh, symlink } from '../../lib/index.ts';
-import { pathsOf } from './certbot.ts';
+import { pathsOf } from './acme-options.ts';
 import { certificate } from './certificate.ts';
+import { applyPart } from './parts.ts';
 
 /** `issued` means that certbot has the certificate, but the link does not lead to it. */
 type PlaceholderState = 'usable' | 'issued' | 'missing';
@@ -26,10 +27,7 @@ if has_pair ${link}; then printf usable; elif has_pair ${live}; then printf issu
       return [{ path: `link ${link} to ${state === 'issued' ? live : 'a self-signed certificate'}` }];
     },
     async apply(host, state, prior) {
-      if (state === 'missing') {
-        const { stdout } = await host.run(selfSigned.probe.script, { what: `inspect ${placeholder}`, reprobe: false });
-        await selfSigned.apply(host, selfSigned.probe.parse(stdout), prior);
-      }
+      if (state === 'missing') await applyPart(host, selfSigned, prior);
       await symlink(link, state === 'issued' ? live : placeholder).apply(host, { type: 'absent' }, prior);
     },
   };

@@ -8,25 +8,23 @@ import * as x509 from '@peculiar/x509';
 import { secret } from '../../lib/index.ts';
 import type { CertificateAuthority, Signer } from './authority.ts';
 import { commonName } from './names.ts';
+import { curve, type Terms } from './openssl.ts';
 import { msPerDay } from './pem.ts';
-
-/** What a certificate permits. */
-export interface Terms {
-  readonly names: readonly string[];
-  readonly days: number;
-  /** The object ids of the extended key usages. */
-  readonly usages: readonly string[];
-}
 
 const caDays = 3650;
 /** A certificate is valid from an hour ago, for clients whose clock is behind. */
 const backdateMs = 3_600_000;
 
+const hashOfCurve = new Map<string | undefined, string>([
+  ['P-384', 'SHA-384'],
+  ['P-521', 'SHA-512'],
+]);
+
 const { digitalSignature, keyEncipherment, keyCertSign, cRLSign } = x509.KeyUsageFlags;
 
 /** Creates a CA that can sign certificates, but no further CAs. */
 export async function createAuthority(name: string): Promise<CertificateAuthority> {
-  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
+  const { publicKey, privateKey } = generateKeyPairSync('ec', { namedCurve: curve });
   // Clients find a CA by its name, so two CAs should not share one.
   const subject = new x509.Name([{ CN: [`${name.slice(0, 40)} CA ${randomBytes(4).toString('hex')}`] }]);
 
@@ -45,6 +43,7 @@ export async function signCertificate(publicKey: KeyObject, terms: Terms, signer
   const subject = new x509.Name([{ CN: [commonName(terms.names)] }]);
   const isRsa = publicKey.asymmetricKeyType === 'rsa';
 
+  // origin.ts knows the order of these extensions.
   return sign({ subject, publicKey }, { issuer: ca.subjectName, key: signer.key }, terms.days, [
     new x509.BasicConstraintsExtension(false, undefined, true),
     isRsa
@@ -66,7 +65,8 @@ async function sign(
 ): Promise<string> {
   const publicKey = new x509.PublicKey(holder.publicKey.export({ type: 'spki', format: 'pem' }));
   const jwk = key.export({ format: 'jwk' });
-  const algorithm = { name: jwk.kty === 'EC' ? 'ECDSA' : 'RSASSA-PKCS1-v1_5', namedCurve: jwk.crv, hash: 'SHA-256' };
+  const hash = hashOfCurve.get(jwk.crv) ?? 'SHA-256';
+  const algorithm = { name: jwk.kty === 'EC' ? 'ECDSA' : 'RSASSA-PKCS1-v1_5', namedCurve: jwk.crv, hash };
   const start = Date.now() - backdateMs;
 
   const certificate = await x509.X509CertificateGenerator.create({

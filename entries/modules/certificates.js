@@ -6,5 +6,6 @@ const entryExports = process.getBuiltinModule('node:fs').existsSync(loaderUrl)
 
 export const {
   acmeCertificate,
+  acmeCertificateAbsent,
   certificate,
 } = entryExports;

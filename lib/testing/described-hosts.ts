@@ -59,6 +59,7 @@ const standInKinds: ReadonlySet<string> = new Set([
   'pkgFile',
   'fetch',
   'acmePlaceholder',
+  'acmeCertificate',
 ]);
 
 /** Repositories and private keys are not described, and `fetch` would write to the controller. */

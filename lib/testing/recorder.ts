@@ -53,6 +53,9 @@ function toAppliedChange(event: Omit<EventOfType<'rollback'>, 'at'>): AppliedCha
 /** A rollback is listed as a whole, and the `explain` of a firewall only reads. */
 const unlistedQueries: ReadonlySet<string | undefined> = new Set(['rollback', 'firewall']);
 
+/** These run a script in every run, and leave nothing behind. */
+const routineKinds: ReadonlySet<string> = new Set(['acmeWebroot']);
+
 export function createRecorder(): Recorder {
   const appliedChanges: AppliedChange[] = [];
   const notes: string[] = [];
@@ -73,7 +76,8 @@ export function createRecorder(): Recorder {
       const ran = written.get(host) ?? [];
       written.delete(host);
       // Waits and failed resources are not reported as changed, but they count if they ran a script.
-      const isApplied = ran.length > 0 || status === 'changed' || status === 'would-change';
+      const isRoutine = status === 'ok' && routineKinds.has(kind);
+      const isApplied = (ran.length > 0 && !isRoutine) || status === 'changed' || status === 'would-change';
       if (isApplied) appliedChanges.push({ host, by, name: `${kind} ${id}`, status, changes, ran });
     },
     watch: (session) => ({

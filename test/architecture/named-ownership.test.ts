@@ -11,6 +11,7 @@ const factories = ['file', 'envFile', 'directory', 'tree', 'download', 'mirrored
 const exceptions = {
   'applications/certificates/certificate.ts': ['file'], // It always writes as if the path were new.
   'applications/certificates/key-pair.ts': ['file', 'file'], // The owner depends on whether the run has root.
+  'applications/certificates/parts.ts': ['file'], // It only describes the path to `takeover`.
   'kube/addons/kustomization.ts': ['tree'], // It is in a private cache, and an owner would change its digest.
 };
 

@@ -24,6 +24,7 @@ const acme = resources.acmeCertificate('a', { domains: ['a.test'], email: 'a@a.t
 const all: readonly AnyResource[] = [
   resources.certificate('/etc/a.crt', { key: '/etc/a.key', names: ['a.test'] }),
   ...[...acme.placeholder, ...acme].filter(({ kind }) => kind.startsWith('acme')),
+  resources.acmeCertificateAbsent('a'),
   conf,
   resources.absent('/etc/a'),
   resources.archive('/opt/a', { ...source, name: 'a-1.0', members: { a: 'a' } }),

@@ -34,6 +34,7 @@ export const samples = {
   acmeCertificate: [
     ['demo', { domains: ['a.test'], email: 'ada@a.test', webroot: '/srv', server: 'https://a.test/', reload: 'demo' }],
   ],
+  acmeCertificateAbsent: [['demo']],
   archive: [[path, { ...source, name: 'demo', members: { 'bin/demo': 'demo' } }]],
   attributes: [[path, owned]],
   authorizedKeys: [['root', [key], { path }]],

@@ -1,6 +1,6 @@
 // Every public resource: those of the task library, and those for Kubernetes and applications.
 
-export { acmeCertificate, certificate } from '../../applications/certificates/index.ts';
+export { acmeCertificate, acmeCertificateAbsent, certificate } from '../../applications/certificates/index.ts';
 export * from '../../applications/mysql/index.ts';
 export { postgresDatabase, postgresDatabaseAbsent } from '../../applications/postgres/database.ts';
 export { postgresExtension, postgresExtensionAbsent } from '../../applications/postgres/extension.ts';

@@ -1,8 +1,9 @@
-// The slower cases are in test/faults/acme.servers.test.ts.
+// The slower cases are in test/faults/acme*.servers.test.ts.
 
 import { expect, test } from 'vitest';
+import { acmeCertificateAbsent } from '../../../applications/certificates/index.ts';
 import { sh } from '../../../lib/index.ts';
-import { acmeHost, site } from './acme-host.ts';
+import { acmeHost, acmeOptions, renewalFile, site } from './acme-host.ts';
 
 test("nginx serves a first certificate, one with an added name, and one that certbot's service has renewed", async () => {
   const host = await acmeHost();
@@ -22,10 +23,8 @@ test("nginx serves a first certificate, one with an added name, and one that cer
   await host.expectServed('www.shop.test');
   expect(await host.sh(sh`ls /etc/letsencrypt/renewal`)).toBe('shop.conf');
 
-  // pebble's certificates last five years.
   const previous = await host.stored();
-  await host.sh(sh`sed -i '1i renew_before_expiry = 10 years' /etc/letsencrypt/renewal/shop.conf
-systemctl start certbot.service`);
+  await host.renew();
   expect(await host.stored()).not.toBe(previous);
   await host.expectServed('www.shop.test');
 
@@ -34,5 +33,41 @@ systemctl start certbot.service`);
   expect([requests > 0, await host.countRequests()]).toEqual([true, requests]);
 
   const { undeclared } = await host.run([]);
-  expect(JSON.stringify(undeclared)).toContain('certbot delete --cert-name shop');
+  expect(undeclared.find(({ kind }) => kind === 'acmeCertificate')).toMatchObject({
+    removal: "acmeCertificateAbsent('shop')",
+  });
+  expect(JSON.stringify(undeclared)).not.toContain('cannot validate');
+
+  await host.run(acmeCertificateAbsent('shop'));
+  expect(await host.sh(sh`find /etc/letsencrypt /etc/ssl/acme -name '*shop*'`)).toBe('');
+  expect(JSON.stringify((await host.run([])).undeclared)).not.toContain('acmeCertificate');
+}, 240_000);
+
+test('a reload that has failed after a renewal stays pending, and a wrong webroot fails although the CA would not test it', async () => {
+  const host = await acmeHost({ reusesValidations: true });
+  const tls = () => site().at(-1);
+  await host.run(site());
+  const first = await host.stored();
+
+  await host.sh(sh`echo invalid >>/etc/nginx/nginx.conf`);
+  await host.renew();
+  expect([await host.served(), await host.countIssued()]).toEqual([first, 2]);
+  await expect(host.run(tls())).rejects.toMatchObject({ code: 'CommandFailed' });
+
+  await host.sh(sh`sed -i '$d' /etc/nginx/nginx.conf`);
+  expect((await host.run(tls(), true)).changes).toEqual(['acmeCertificate shop: reload nginx']);
+  await host.run(tls());
+  expect(await host.served()).toBe(await host.stored());
+
+  const settings = await host.get(renewalFile);
+  await expect(host.run(site({ webroot: '/var/lib/other', served: acmeOptions.webroot }))).rejects.toThrow(
+    /404 for shop.test.*\[webroot-not-served]/,
+  );
+  expect(await host.get(renewalFile)).toBe(settings);
+  expect(await host.sh(sh`ls -A /var/lib/acme; ls -d /var/lib/other || :`)).toBe('');
+
+  const moved = site({ webroot: '/var/lib/other' });
+  await host.run(moved);
+  expect(await host.get(renewalFile)).toContain('webroot_path = /var/lib/other,');
+  expect([(await host.run(moved)).changes, await host.countIssued()]).toEqual([[], 2]);
 }, 240_000);

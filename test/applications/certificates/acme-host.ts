@@ -18,6 +18,7 @@ export const acmeOptions = {
   reload: 'nginx',
   server,
 };
+export const renewalFile = '/etc/letsencrypt/renewal/shop.conf';
 const units = '/usr/lib/systemd/system';
 
 const pebble = {
@@ -29,12 +30,12 @@ const pebble = {
   tlsPort: 443,
 };
 
-const pebbleUnit = `[Service]
-Environment=PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0
+const pebbleUnit = (reusePercent: number): string => `[Service]
+Environment=PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=${reusePercent}
 ExecStart=/usr/bin/pebble -config /etc/pebble/config.json
 StandardOutput=append:/run/pebble.log`;
 
-const nginxConfig = (tls, webroot: string): string => `pid /run/nginx.pid;
+export const nginxConfig = (tls, webroot: string): string => `pid /run/nginx.pid;
 events {}
 http {
   access_log off;
@@ -52,15 +53,16 @@ export function site({ served, ...options }: Record<string, unknown> = {}): Ensu
   return [tls.placeholder, withRollback(config, nginx), tls];
 }
 
-export async function acmeMachine() {
+/** With `reusesValidations`, pebble sends no challenge for a domain that the account has validated. */
+export async function acmeMachine({ reusesValidations = false } = {}) {
   const packaged = ['nginx.service', 'certbot.service', 'certbot.timer'].map((name) => `${units}/${name}`);
   const booted = await withSystemd({
     ...Object.fromEntries(packaged.map((path) => [path, readFileSync(path, 'utf8')])),
-    [`${units}/pebble.service`]: pebbleUnit,
+    [`${units}/pebble.service`]: pebbleUnit(reusesValidations ? 100 : 0),
     '/etc/pebble/config.json': JSON.stringify({ pebble }),
     '/etc/systemd/system/certbot.service.d/trust.conf': `[Service]\nEnvironment=REQUESTS_CA_BUNDLE=${pebble.certificate}`,
     '/etc/nginx/nginx.conf': 'pid /run/nginx.pid; events {} http { access_log off; server { root /var/lib/served; } }',
-    '/etc/hosts': '127.0.0.1 localhost shop.test www.shop.test\n',
+    '/etc/hosts': '127.0.0.1 localhost shop.test www.shop.test\n::1 unreachable.test\n',
   });
   const { wrap = [] } = booted.environment;
   const environment = {
@@ -79,8 +81,8 @@ curl -sS --retry 30 --retry-connrefused --retry-delay 1 --cacert ${pebble.certif
   return box;
 }
 
-export async function acmeHost() {
-  const box = await acmeMachine();
+export async function acmeHost(options?: Parameters<typeof acmeMachine>[0]) {
+  const box = await acmeMachine(options);
   const view = host('web1', '192.0.2.11');
   const hosts = realHosts([view], async () => ({
     host: { ...view, ssh: {}, become: { method: 'none' }, local: false },
@@ -108,5 +110,19 @@ export async function acmeHost() {
   /** nginx loads a certificate some time after its reload has returned. */
   const expectServed = async (name: string) =>
     expect.poll(() => result.served(name), { timeout: 20_000 }).toBe(await result.stored());
-  return { ...result, expectServed };
+  return {
+    ...result,
+    expectServed,
+    countIssued: () => result.countRequests('Issued certificate serial'),
+    /** Lets certbot's service renew the certificate. Those of pebble last five years. */
+    renew: () =>
+      box.sh(sh`sed -i '1i renew_before_expiry = 10 years' ${renewalFile}
+systemctl start certbot.service
+sed -i '/^renew_before_expiry/d' ${renewalFile}`),
+    /** Requests the certificate as an administrator would. */
+    requestByHand: (...flags: readonly string[]) =>
+      box.sh(
+        sh`certbot certonly -n --agree-tos --cert-name shop -d shop.test -m ${acmeOptions.email} --server ${server} ${flags}`,
+      ),
+  };
 }

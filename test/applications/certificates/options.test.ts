@@ -4,11 +4,12 @@ import { readAuthority } from '../../../applications/certificates/authority.ts';
 import { acmeCertificate, certificate } from '../../../applications/certificates/index.ts';
 import { checkNames, namesOf } from '../../../applications/certificates/names.ts';
 import { parseCertificates } from '../../../applications/certificates/pem.ts';
+import { keptFlags, parseRenewalFile } from '../../../applications/certificates/renewal-file.ts';
 import { createAuthority, signCertificate } from '../../../applications/certificates/sign.ts';
 import { fakeHosts, host } from '../../../entries/testing.ts';
 import { reveal, secret, service, stat, tasks, withRollback } from '../../../lib/index.ts';
 import { apiServerCertificate } from '../../../roles/control-plane-config/certificate.ts';
-import { assertProperty } from '../../fuzz/property.ts';
+import { assertProperty, hostileText } from '../../fuzz/property.ts';
 
 const [ca, otherCa] = [await createAuthority('shop'), await createAuthority('other')];
 const signer = readAuthority('test', ca);
@@ -63,6 +64,27 @@ test('names are read from a certificate as they were declared', async () => {
   );
 });
 
+test('a name may start with a digit', () => {
+  expect(checkNames('test', ['1host', 'a.2b'])).toEqual(['1host', 'a.2b']);
+});
+
+test('each value of a renewal file is read as certbot has quoted it, and any other text is no error', async () => {
+  const spell = (value: string): string => {
+    if (value.includes('\n') || (value.includes('"') && value.includes("'"))) return `'''${value}'''`;
+    if (!/^[\s'"]|[\s'"]$|[#,]|^$/.test(value)) return value;
+    return value.includes('"') ? `'${value}'` : `"${value}"`;
+  };
+  const values = fc.stringMatching(/^[a-c "'#,=$\n[]{0,12}x$/).filter((value) => !value.includes("'''"));
+  await assertProperty([values, hostileText()], (value, text) => {
+    const parsed = parseRenewalFile(
+      `# a\ncert = b\n\n[renewalparams]\npost_hook = ${spell(value)}\nreuse_key = True\n`,
+    );
+    expect(keptFlags(parsed)).toEqual([`--post-hook=${value}`, '--reuse-key']);
+    expect(() => parseRenewalFile(text)).not.toThrow();
+  });
+  for (const text of ['a = 1\na = 2', 'a = 1\nb\n', '[a]\n[a]']) expect(parseRenewalFile(text)).toBeUndefined();
+});
+
 test('a role with both resources runs on a described host', async () => {
   let key;
   const web = tasks('web', async ({ ensure, read }) => {
@@ -81,7 +103,6 @@ test('a role with both resources runs on a described host', async () => {
     'service nginx',
     'pkg certbot',
     'acmeCertificate shop',
-    'onChange load the certificate shop',
   ]);
   expect(key?.type).toBe('file');
 });

@@ -22,13 +22,15 @@ openssl x509 -in shop.crt -noout -issuer -ext subjectAltName,extendedKeyUsage -c
       days: { to: 30 },
       renewBefore: withoutEffect(10),
       client: { to: true },
+      takeOver: withoutEffect(true),
     },
   },
   acmeCertificate: {
     host: acmeMachine,
     declare: site,
     ignore: /^\/(etc\/(letsencrypt|pebble|ssl\/acme)|var\/lib\/letsencrypt)\//,
-    observe: sh`cd /etc/letsencrypt && ls renewal && grep -v '^account' renewal/shop.conf
+    observe: sh`cd /etc/letsencrypt && ls renewal && grep -vE '^(account|.*shop.test|..webroot_map)' renewal/shop.conf | sort
+cat renewal-hooks/deploy/*
 openssl x509 -in /etc/ssl/acme/shop/current/fullchain.pem -noout -ext subjectAltName | tr -s ', ' '\n'`,
     options: {
       domains: { to: ['shop.test', 'www.shop.test'] },
@@ -36,6 +38,8 @@ openssl x509 -in /etc/ssl/acme/shop/current/fullchain.pem -noout -ext subjectAlt
       webroot: { to: '/var/lib/other', both: documented(/^\+ \/var\/lib\/(acme|other):/, 'directories stay') },
       server: { to: 'https://shop.test:14000/dir' },
       reload: { to: ['nginx', 'certbot'] },
+      takeOver: withoutEffect(true),
     },
   },
+  acmeCertificateAbsent: 'it has no options',
 };

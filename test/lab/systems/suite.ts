@@ -112,6 +112,7 @@ const needsPostgres = 'It needs a PostgreSQL server.';
 /** Returns the resources that no test runs on a system, and the reasons. */
 export const untestedResources = (system: TestedSystem): Readonly<Record<string, string>> => ({
   acmeCertificate: 'It needs certbot and pebble.',
+  acmeCertificateAbsent: 'It needs certbot and pebble.',
   certificate: 'Its tests are in test/applications.',
   compose: needsEngine,
   composeAbsent: needsEngine,

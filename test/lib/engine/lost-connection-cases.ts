@@ -79,7 +79,11 @@ export const cases: Readonly<Record<string, Case>> = {
   acmeCertificate: {
     needs: 'acme',
     setup: () => sh`systemctl start nginx`,
-    resource: () => k.acmeCertificate('shop', { ...acmeOptions, webroot: '/var/lib/served' }).slice(1, 2),
+    resource: () => k.acmeCertificate('shop', { ...acmeOptions, webroot: '/var/lib/served' }).slice(-1),
+  },
+  acmeCertificateAbsent: {
+    setup: () => sh`mkdir -p /etc/ssl/acme/shop/placeholder`,
+    resource: () => k.acmeCertificateAbsent('shop'),
   },
   archive: { resource: (f) => k.archive(`${work}/bin`, { ...source(f), name: 'tool', members: { tool: 'tool' } }) },
   attributes: { setup: withConf('a'), resource: () => k.attributes(conf, { mode: 0o600 }) },

@@ -271,7 +271,7 @@ export const canaryCases: { readonly [Name in keyof typeof k]?: readonly CanaryC
 };
 
 /** These take no secret and show no old text. secret-options.test.ts checks the first. */
-export const withoutSecrets: readonly string[] = `acmeCertificate certificate
+export const withoutSecrets: readonly string[] = `acmeCertificate acmeCertificateAbsent certificate
   absent archive attributes composeAbsent cronJobAbsent directory disks fetch fileContent find firewallEnabled firewallRule
   firewallRuleAbsent group groupAbsent groupInfo helmReleaseAbsent hostname image locally loginCheck membershipAbsent mounts
   mysqlDatabase mysqlDatabaseAbsent mysqlGrant mysqlGrantAbsent mysqlUserAbsent

@@ -18,11 +18,10 @@ import { type CertificateAuthority, readAuthority, type Signer } from './authori
 import { describeClosedDirectories, printClosedDirectories } from './key-access.ts';
 import { applyKey, type KeyPairState, keyPairFiles, keyPairProbe, refuseKeyPair } from './key-pair.ts';
 import { checkNames, formatNames, namesOf } from './names.ts';
-import { printPublicKey, printSelfSigned, usageIds } from './openssl.ts';
+import { printPublicKey, printSelfSigned, type Terms, usageIds } from './openssl.ts';
 import { isOwnCertificate } from './origin.ts';
 import { keepCopy } from './parts.ts';
 import { daysLeft, expiryDate, lifetimeInDays, printCertificates } from './pem.ts';
-import type { Terms } from './sign.ts';
 import { assertAccepted, describeRejection, describeWeakKey, printVerification } from './verify.ts';
 
 export interface CertificateOptions {

@@ -3,7 +3,14 @@
 import { isIP } from 'node:net';
 import { type Script, sh } from '../../lib/index.ts';
 import { commonName } from './names.ts';
-import type { Terms } from './sign.ts';
+
+/** What a certificate permits. */
+export interface Terms {
+  readonly names: readonly string[];
+  readonly days: number;
+  /** The object ids of the extended key usages. */
+  readonly usages: readonly string[];
+}
 
 /** The curve of each new key. */
 export const curve = 'P-384';

@@ -8,16 +8,8 @@ import * as x509 from '@peculiar/x509';
 import { secret } from '../../lib/index.ts';
 import type { CertificateAuthority, Signer } from './authority.ts';
 import { commonName } from './names.ts';
-import { curve } from './openssl.ts';
+import { curve, type Terms } from './openssl.ts';
 import { msPerDay } from './pem.ts';
-
-/** What a certificate permits. */
-export interface Terms {
-  readonly names: readonly string[];
-  readonly days: number;
-  /** The object ids of the extended key usages. */
-  readonly usages: readonly string[];
-}
 
 const caDays = 3650;
 /** A certificate is valid from an hour ago, for clients whose clock is behind. */

@@ -20,11 +20,11 @@ WHERE NOT EXISTS (SELECT FROM next
 export const printRows = (word: string): Script => sh`printf '%s\n' "$rows" | sed -n ${`s/^${word} //p`}`;
 
 /** The program has no option that tests these settings. So it starts with them in an empty directory, and ends for want of a socket. */
-const tryStart = sh`dir=$(mktemp -d /tmp/konverge-tls.XXXXXX) || exit
-trap 'rm -rf "$dir"' EXIT
-mkdir "$dir/global" "$dir/pg_dynshmem" && cp "$2/PG_VERSION" "$dir" && cp "$2/global/pg_control" "$dir/global" &&
-  cat >"$dir/postgresql.conf" &&
-  timeout "$3" "$1" -D "$dir" -c listen_addresses= -c unix_socket_directories= -c shared_buffers=1MB -c lc_messages=C`;
+const tryStart = sh`d=$(mktemp -d -p /tmp) || exit
+trap 'rm -rf "$d"' EXIT
+mkdir "$d/global" "$d/pg_dynshmem" && cp "$2/PG_VERSION" "$d" && cp "$2/global/pg_control" "$d/global" &&
+  cat >"$d/postgresql.conf" &&
+  timeout "$3" "$1" -D "$d" -c listen_addresses= -c unix_socket_directories= -c shared_buffers=1MB -c lc_messages=C`;
 
 /** Prints why the server would reject the settings of `selectTlsSettings`, which are in `$rows`. */
 export const printTlsError = ({ program }: Cluster): Script => sh`data=$(${printRows('tls-data')})

@@ -22,6 +22,7 @@ const programs: Readonly<Record<string, string>> = {
   '/usr/bin/jq': 'jq',
   '/usr/bin/kubectl': 'kubernetes-client',
   '/usr/bin/mariadb': 'mariadb-client-core',
+  '/usr/bin/mariadb-dump': 'mariadb-client',
   '/usr/bin/openssl': 'openssl',
   '/usr/bin/pebble': 'pebble',
   '/usr/bin/php': 'php-cli',

@@ -36,4 +36,4 @@ export const mysqlOutputs: Readonly<Record<string, string>> = {
 
 /** For the probes of the role `mariadb`, of which some belong to no resource. Its server reports no variables. */
 export const mariadbRoleOutput = (script: string): string | undefined =>
-  script.includes('my_print_defaults --mysqld') ? `${'\n#\tnext part\n'.repeat(6)}${answer()}` : undefined;
+  script.includes('my_print_defaults --mysqld') ? `${'\n#\tnext part\n'.repeat(5)}${answer()}` : undefined;

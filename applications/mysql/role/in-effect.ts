@@ -1,6 +1,5 @@
 // Brings the settings into force, and proves it. The server reads its option files only when it starts.
 
-import { isIPv4 } from 'node:net';
 import { type Diagnostic, type Fault, fault, type Resource, refused, refuseFault } from '../../../lib/index.ts';
 import { execute, type MysqlServerOptions } from '../server.ts';
 import { settingsPath, unit } from './installation.ts';
@@ -97,41 +96,8 @@ export const loginFix = `set optionFile to a file with the login of an administr
 
 function listFaults(inFiles: readonly Setting[], inServer: readonly Setting[], seen: Observation): readonly Fault[] {
   const ofFiles = inFiles.flatMap((setting) => findOverride(setting, seen) ?? []);
-  const problems =
-    ofFiles.length > 0
-      ? ofFiles
-      : [...listDifferences(inServer, seen).map(describeDifference), ...listUnused(inServer, seen)];
+  const problems = ofFiles.length > 0 ? ofFiles : listDifferences(inServer, seen).map(describeDifference);
   return problems.map((problem) => fault('mysql-setting-ignored', problem));
-}
-
-/** The server can start without one of its addresses, and without TLS. Its variables still have the declared values. */
-function listUnused(settings: readonly Setting[], { variables, listening }: Observation): readonly Diagnostic[] {
-  const valueOf = (name: string): string => settings.find((setting) => setting.name === name)?.value ?? '';
-  const toHex = (value: number, digits: number): string => value.toString(16).toUpperCase().padStart(digits, '0');
-  const port = Number(variables.get('port')?.value ?? 0);
-  const listensAt = (address: string): boolean =>
-    listening.includes(
-      `${address
-        .split('.')
-        .map((part) => toHex(Number(part), 2))
-        .toReversed()
-        .join('')}:${toHex(port, 4)}`,
-    );
-
-  const canTell = port > 0 && listening.length > 0 && !listensAt('0.0.0.0');
-  const unbound = valueOf('bind_address')
-    .split(',')
-    .filter((address) => canTell && isIPv4(address) && !listensAt(address));
-  const lacksTls = valueOf('ssl_cert') !== '' && variables.get('have_ssl')?.value === 'DISABLED';
-  return [
-    ...unbound.map((address) => ({
-      message: `bind_address: the server does not listen at ${address}`,
-      fix: `name only addresses that the host has; if that holds now, restart ${unit}`,
-    })),
-    ...(lacksTls
-      ? [{ message: 'ssl_cert: the server has no TLS', fix: 'let the user mysql read the certificate and its key' }]
-      : []),
-  ];
 }
 
 function findOverride({ name, argument }: Setting, seen: Observation): Diagnostic | undefined {

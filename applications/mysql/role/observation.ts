@@ -2,7 +2,7 @@
 
 import { type Probe, type Script, sh } from '../../../lib/index.ts';
 import { type MysqlServerOptions, type NoAnswer, notInstalled, parseAnswer, queryScript } from '../server.ts';
-import { printHelp, printOptions, rejectedValue, settingsPath, unit } from './installation.ts';
+import { printHelp, printOptions, rejectedValue, settingsPath } from './installation.ts';
 import { listLines, nameOf, type Setting } from './settings.ts';
 import { parseVariables, type Variables, variablesQuery } from './variables.ts';
 
@@ -19,8 +19,6 @@ export interface Observation {
   readonly parsed: Values;
   /** The other option files, and their lines that name a declared setting. */
   readonly mentions: readonly { readonly place: string; readonly name: string }[];
-  /** The IPv4 addresses and ports that listen in the server's network, as /proc/net/tcp spells them. */
-  readonly listening: readonly string[];
   /** It is empty if the server gives no answer. */
   readonly variables: Variables;
   /** Each installed plugin, as `NAME=LIBRARY`. */
@@ -42,7 +40,6 @@ export function observationProbe(settings: readonly Setting[], server: MysqlServ
     tableOf([]),
     tableOf(settings.map(({ argument }) => `--${argument}`)),
     sh`find /etc/mysql /etc/my.cnf -type f -name '*.cnf' ! -path ${settingsPath} -exec grep -HinE ${`^[[:space:]]*${names}[[:space:]]*(=|$)`} {} + 2>/dev/null`,
-    sh`awk '$4 == "0A" { print $2 }' "/proc/$(systemctl show --value -p MainPID ${unit})/net/tcp" 2>/dev/null`,
     queryScript(server, {
       variables: variablesQuery(settings),
       plugins: 'SELECT name, dl FROM mysql.plugin ORDER BY name',
@@ -57,7 +54,7 @@ export function observationProbe(settings: readonly Setting[], server: MysqlServ
 }
 
 function parseObservation(out: Buffer): Observation {
-  const [file = '', options = '', atStart = '', parsed = '', mentions = '', listening = '', answer = ''] = out
+  const [file = '', options = '', atStart = '', parsed = '', mentions = '', answer = ''] = out
     .toString()
     .split(separator);
   const toValues = (table: string): Values =>
@@ -66,7 +63,6 @@ function parseObservation(out: Buffer): Observation {
 
   return {
     lines: listLines(file),
-    listening: listLines(listening),
     options: new Map(listLines(options).map((argument) => [nameOf(argument), argument])),
     atStart: toValues(atStart),
     parsed: toValues(parsed),

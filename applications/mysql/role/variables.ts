@@ -24,7 +24,7 @@ const bufferPool = 'innodb_buffer_pool_size';
 const chunkSize = 'innodb_buffer_pool_chunk_size';
 
 export function variablesQuery(settings: readonly Setting[]): string {
-  const names = [...settings.map(({ name }) => name), chunkSize, 'port', 'have_ssl'].map((name) => `'${name}'`);
+  const names = [...settings.map(({ name }) => name), chunkSize].map((name) => `'${name}'`);
   return `SELECT LOWER(VARIABLE_NAME), VARIABLE_TYPE, HEX(COALESCE(GLOBAL_VALUE, '')), COMMAND_LINE_ARGUMENT IS NOT NULL, READ_ONLY,
 GLOBAL_VALUE_ORIGIN, COALESCE(NUMERIC_BLOCK_SIZE, 1) FROM information_schema.SYSTEM_VARIABLES
 WHERE VARIABLE_SCOPE <> 'SESSION ONLY' AND VARIABLE_NAME IN (${names.join(', ')})`;

@@ -87,10 +87,8 @@ test('a setting that is not in force fails the host, which keeps its previous fi
   await expect(host.run(base)).rejects.toThrow(`the server does not read ${path}`);
   await host.sh(sh`mv /etc/mysql/mariadb.cnf.old /etc/mysql/mariadb.cnf`);
 
-  for (const settings of [{ bind_address: '127.0.0.1,192.0.2.77' }, { ssl_key: '/none.key', ssl_cert: '/none.crt' }]) {
-    await expect(host.run({ ...base, ...settings })).rejects.toThrow('rolled back');
-    expect([await host.get(path), await host.sql('SELECT @@bind_address')]).toEqual([before[0], '127.0.0.1']);
-  }
+  await expect(host.run({ ...base, ssl_key: '/none.key', ssl_cert: '/none.crt' })).rejects.toThrow('rolled back');
+  expect([await host.get(path), await host.sql('SELECT @@max_connections')]).toEqual([before[0], '50']);
   expect(await host.run(base)).toEqual([]);
 });
 

@@ -4,8 +4,7 @@ import { generateKeyPairSync, type X509Certificate } from 'node:crypto';
 import { type Fault, fault, type Reader, refuseFault, type Script, sh } from '../../lib/index.ts';
 import type { Signer } from './authority.ts';
 import { formatNames } from './names.ts';
-import { curve, usageIds } from './openssl.ts';
-import type { Terms } from './sign.ts';
+import { curve, type Terms, usageIds } from './openssl.ts';
 
 /** Debian, Ubuntu and RHEL accept no shorter key for TLS. */
 const minRsaBits = 2048;

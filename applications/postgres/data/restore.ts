@@ -80,6 +80,18 @@ async function load(host: Writer, restore: Restore, mode: { readonly isTrial: bo
 /** With --single-transaction, pg_restore prints only this COMMIT. */
 const dropCommit = String.raw`/^COMMIT;$/ { N; N; N; s/^COMMIT;\(\n\n--\n-- PostgreSQL database dump complete\)$/\1/; }`;
 
+const sqlName = '([a-z0-9_]+|("[^"]*")+)';
+
+/** Keeps the settings of the dumped database, for the current one. A database is often closed for its last dump. */
+const keepSettings = String.raw`1,/^-- Name: .*; Type: DATABASE PROPERTIES;/d
+/^\\/,$d
+s/^(ALTER (ROLE ${sqlName} IN )?DATABASE) ${sqlName} /\1 :"DBNAME" /
+/^ALTER DATABASE :"DBNAME" (CONNECTION LIMIT|SET default_transaction_read_only) /d`;
+
+/** pg_restore prints them only with --create. With an empty list, it prints no objects. */
+const printSettings = ({ options, dump }: Restore): Script =>
+  sh`${asPostgres(options, sh`pg_restore --create --use-list=/dev/null --file=-`)} <${dump.path} | sed -E ${keepSettings}`;
+
 function loadScript(restore: Restore, { isTrial }: { readonly isTrial: boolean }): Script {
   const { database, options, dump } = restore;
   const flags = ['--single-transaction', '--file=-', ...(isTrial ? ['--schema-only'] : [])];
@@ -87,7 +99,8 @@ function loadScript(restore: Restore, { isTrial }: { readonly isTrial: boolean }
 
   return sh`{
   printf '%s\n' ${begin(restore)}
-  ${asPostgres(options, sh`pg_restore ${flags}`)} <${dump.path} && printf '%s\n' ${finish(restore)} ${end} "SELECT 'finished';"
+  ${asPostgres(options, sh`pg_restore ${flags}`)} <${dump.path} && ${printSettings(restore)} &&
+    printf '%s\n' ${finish(restore)} ${end} "SELECT 'finished';"
 } | sed ${dropCommit} | ${psqlIn(database, options)} | grep -x finished >/dev/null`;
 }
 

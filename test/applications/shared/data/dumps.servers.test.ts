@@ -142,6 +142,28 @@ CREATE POLICY own ON notes TO leaver USING (true);`);
   },
 );
 
+test.each(['PostgreSQL', 'PostgreSQL 18'] as const)('%s: a restore keeps the settings of a database', async (name) => {
+  const { run, declare, sql, create, restore, dumpNow, latest } = await openWithDumps(name);
+  const files = {
+    '001-schema': 'CREATE SCHEMA app; ALTER DATABASE shop SET search_path = app, public',
+    '002-products': products,
+  };
+  await run(declare(files));
+  await sql(`CREATE USER "a reader"; ALTER ROLE "a reader" IN DATABASE shop SET work_mem = '9MB';
+ALTER DATABASE shop SET app.greeting = E'two\\nlines';
+ALTER DATABASE shop CONNECTION LIMIT 0; ALTER DATABASE shop SET default_transaction_read_only = on`);
+  expect(await dumpNow()).toEqual(succeeded);
+
+  await create('copy');
+  const later = declare({ ...files, '003-orders': 'CREATE TABLE orders ()' }, {}, 'copy');
+  await run(restore({ path: await latest() }, 'copy'), later);
+  expect(await sql('SELECT price FROM p; TABLE app.orders; SHOW app.greeting', 'copy')).toBe('5\ntwo\nlines');
+  expect(await sql('SHOW default_transaction_read_only', 'copy')).toBe('off');
+  const ofReader = `SELECT setconfig, datconnlimit FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+WHERE datname = 'copy' AND setrole <> 0`;
+  expect(await sql(ofReader)).toBe('{work_mem=9MB}|-1');
+});
+
 test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: an interrupted restore, a dropped definer, and USE', async (name) => {
   const { run, declare, sql, box, create, restore, dumpNow, latest } = await openWithDumps(name);
   await run(declare(first));

@@ -37,7 +37,11 @@ SELECT jsonb_build_object('owned', jsonb_build_object('isSuperuser', (SELECT rol
 /** Returns psql's input that gives the objects to a user. It must run before the database gets its new owner. */
 export const transferObjects = (user: string): string => transferBetween('datdba', literal(user));
 
+/** How ALTER spells a `type`. ALTER AGGREGATE would reject the identity of one without arguments. */
+const keyword =
+  "CASE type WHEN 'statistics object' THEN 'statistics' WHEN 'aggregate' THEN 'routine' ELSE replace(type, '-', ' ') END";
+
 /** Takes SQL expressions for the id of the former owner, and for the name of the new one. */
 export const transferBetween = (fromId: string, toName: string): string => String.raw`${withObjects(fromId)}
-SELECT format('ALTER %s %s OWNER TO %I', replace(replace(type, 'statistics object', 'statistics'), '-', ' '), identity, ${toName})
+SELECT format('ALTER %s %s OWNER TO %I', ${keyword}, identity, ${toName})
 FROM object WHERE NOT (SELECT rolsuper FROM owner) \gexec`;

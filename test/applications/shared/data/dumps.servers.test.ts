@@ -122,7 +122,8 @@ test.each(['PostgreSQL', 'PostgreSQL 18'] as const)(
 CREATE EXTENSION file_fdw; SELECT lo_from_bytea(4711, 'large');
 GRANT SELECT ON p TO "former one", reports; ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT ON TABLES TO "former one";
 CREATE TABLE notes (a text); INSERT INTO notes VALUES ('COMMIT;'); ALTER TABLE notes OWNER TO leaver;
-CREATE POLICY own ON notes TO leaver USING (true);`);
+CREATE POLICY own ON notes TO leaver USING (true);
+CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8); ALTER AGGREGATE tally(*) OWNER TO shop;`);
     expect(await dumpNow()).toEqual(succeeded);
     await sql('DROP OWNED BY "former one", leaver; DROP USER "former one", leaver');
     const path = await latest();
@@ -135,6 +136,7 @@ CREATE POLICY own ON notes TO leaver USING (true);`);
     await sql('DROP TYPE p', 'copy');
     expect(await box.notes(restore({ path }, 'copy'))).toEqual([expect.stringContaining('leaver, "former one"')]);
     expect(await sql("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'", 'copy')).toBe('staging');
+    expect(await sql("SELECT proowner::regrole FROM pg_proc WHERE proname = 'tally'", 'copy')).toBe('staging');
     expect(await sql('SET ROLE reports; SELECT price FROM p', 'copy')).toBe('5');
     expect(await sql("SELECT a, encode(lo_get(4711), 'escape') FROM notes", 'copy')).toBe('COMMIT;|large');
     expect(await sql("SELECT count(*) FROM pg_roles WHERE rolname IN ('leaver', 'former one')")).toBe('0');

@@ -128,6 +128,9 @@ UNION SELECT HEX('TABLE'), HEX(TABLE_NAME) ${fromTables(database)} AND TABLE_TYP
   if (moves.length > 0) host.note?.(note, 'restore-unfinished');
 }
 
+/** A dump names its database around each trigger, routine or event that was created under another default collation. */
+const dropDatabaseName = 's/^ALTER DATABASE `.*` CHARACTER SET /ALTER DATABASE CHARACTER SET /';
+
 async function load({ host, database, options }: Target, dump: Dump): Promise<void> {
   const begin = [
     takeLock(database),
@@ -141,7 +144,8 @@ async function load({ host, database, options }: Target, dump: Dump): Promise<vo
     `RENAME TABLE ${tables.restoring} TO ${tables.restore}`,
   ];
 
-  const script = sh`{ printf '%s;\n' ${begin}; ${printDump(dump)} && printf '\n%s;\n' ${finish}; } | ${clientIn(database, options)} >/dev/null`;
+  const script = sh`{ printf '%s;\n' ${begin}; ${printDump(dump)} && printf '\n%s;\n' ${finish}; } |
+  sed ${dropDatabaseName} | ${clientIn(database, options)} >/dev/null`;
   await host.run(script, { ...longRunning, what: `the restore of ${dump.name}` });
 }
 

@@ -51,8 +51,12 @@ export function mysqlRestore(database: string, options: MysqlRestoreOptions): Re
 const printDump = ({ path }: Dump): Script =>
   sh`if [ "$(od -An -tx1 -N2 ${path})" = ' 1f 8b' ]; then gzip -dc; else cat; fi <${path}`;
 
-/** Prints why the dump cannot be restored. `--databases` and `--all-databases` write USE, which would leave the database. */
-const findProblem = String.raw`/^(USE |(\/\*![0-9]+ )?DROP DATABASE |CHANGE (MASTER|REPLICATION) |SET (@@)?GLOBAL[. ])/ {
+/**
+ * Prints why the dump cannot be restored. `--databases` and `--all-databases` write USE, which would leave the database.
+ * The body of a stored program does not run, and may have a line such as `USE INDEX (a)`.
+ */
+const findProblem = String.raw`/^DELIMITER / { isProgram = $2 != ";" }
+!isProgram && /^(USE |(\/\*![0-9]+ )?DROP DATABASE |CHANGE (MASTER|REPLICATION) |SET (@@)?GLOBAL[. ])/ {
   if ($0 != ENVIRON["use"] && foreign == "") foreign = substr($0, 1, 80)
 }
 /^CREATE TABLE / { hasTables = 1 }

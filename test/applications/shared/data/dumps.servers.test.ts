@@ -193,7 +193,8 @@ CREATE DEFINER = leaver@localhost TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET 
 
 test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: stored programs are restored under another name', async (name) => {
   const { run, declare, sql, create, restore, dumpNow, latest } = await openWithDumps(name);
-  await run(declare(first));
+  const procedure = 'DELIMITER //\nCREATE PROCEDURE prices() BEGIN\nSELECT price FROM p\nUSE INDEX (PRIMARY);\nEND//';
+  await run(declare({ ...first, '002-prices': procedure }));
   await sql('CREATE TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET @a = 1; ALTER DATABASE shop COLLATE utf8mb4_bin');
   expect(await dumpNow()).toEqual(succeeded);
   await sql('ALTER DATABASE shop COLLATE utf8mb4_unicode_ci');
@@ -201,5 +202,5 @@ test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: stored programs are restored u
   await create('copy');
   await run(restore({ path: await latest() }, 'copy'));
   expect(await sql('SELECT @@collation_database'), 'the original').toBe('utf8mb4_unicode_ci');
-  expect(await sql('SELECT price FROM p', 'copy')).toBe('5');
+  expect(await sql('CALL prices()', 'copy')).toBe('5');
 });

@@ -6,7 +6,7 @@ proves:
   Example project under a client, with new passwords, a migration, a restore on a blank host and a removed user: hosts without a cluster
 */
 
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
@@ -187,13 +187,15 @@ test('a blank host replaces the lost one, and has every row of the last dump', a
   onWebHosts('systemctl stop client');
   ssh(database, 'systemctl start dump-postgres-shop');
   expectSuccess('fetch-dump', konverge('fetch-dump'));
+  const [copy] = readdirSync(join(project, 'dumps'));
+  expect(copy).toMatch(/^shop-\d{4}-\d\d-\d\d\.dump$/);
   lab('cut', database);
   startClients();
   const listFailures = watchClients();
 
   database = secondDatabase;
   setHosts();
-  site('-e', `restoreFrom=${project}/dumps/shop.dump`);
+  site('-e', `restoreFrom=${project}/dumps/${copy}`);
 
   expect(await listFailures()).toContainEqual(expect.stringContaining('502'));
   expectClean();

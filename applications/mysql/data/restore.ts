@@ -51,8 +51,12 @@ export function mysqlRestore(database: string, options: MysqlRestoreOptions): Re
 const printDump = ({ path }: Dump): Script =>
   sh`if [ "$(od -An -tx1 -N2 ${path})" = ' 1f 8b' ]; then gzip -dc; else cat; fi <${path}`;
 
-/** Prints why the dump cannot be restored. `--databases` and `--all-databases` write USE, which would leave the database. */
-const findProblem = String.raw`/^(USE |(\/\*![0-9]+ )?DROP DATABASE |CHANGE (MASTER|REPLICATION) |SET (@@)?GLOBAL[. ])/ {
+/**
+ * Prints why the dump cannot be restored. `--databases` and `--all-databases` write USE, which would leave the database.
+ * The body of a stored program does not run, and may have a line such as `USE INDEX (a)`.
+ */
+const findProblem = String.raw`/^DELIMITER / { isProgram = $2 != ";" }
+!isProgram && /^(USE |(\/\*![0-9]+ )?DROP DATABASE |CHANGE (MASTER|REPLICATION) |SET (@@)?GLOBAL[. ])/ {
   if ($0 != ENVIRON["use"] && foreign == "") foreign = substr($0, 1, 80)
 }
 /^CREATE TABLE / { hasTables = 1 }
@@ -128,6 +132,9 @@ UNION SELECT HEX('TABLE'), HEX(TABLE_NAME) ${fromTables(database)} AND TABLE_TYP
   if (moves.length > 0) host.note?.(note, 'restore-unfinished');
 }
 
+/** A dump names its database around each trigger, routine or event that was created under another default collation. */
+const dropDatabaseName = 's/^ALTER DATABASE `.*` CHARACTER SET /ALTER DATABASE CHARACTER SET /';
+
 async function load({ host, database, options }: Target, dump: Dump): Promise<void> {
   const begin = [
     takeLock(database),
@@ -141,7 +148,8 @@ async function load({ host, database, options }: Target, dump: Dump): Promise<vo
     `RENAME TABLE ${tables.restoring} TO ${tables.restore}`,
   ];
 
-  const script = sh`{ printf '%s;\n' ${begin}; ${printDump(dump)} && printf '\n%s;\n' ${finish}; } | ${clientIn(database, options)} >/dev/null`;
+  const script = sh`{ printf '%s;\n' ${begin}; ${printDump(dump)} && printf '\n%s;\n' ${finish}; } |
+  sed ${dropDatabaseName} | ${clientIn(database, options)} >/dev/null`;
   await host.run(script, { ...longRunning, what: `the restore of ${dump.name}` });
 }
 

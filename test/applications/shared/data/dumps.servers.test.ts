@@ -122,7 +122,8 @@ test.each(['PostgreSQL', 'PostgreSQL 18'] as const)(
 CREATE EXTENSION file_fdw; SELECT lo_from_bytea(4711, 'large');
 GRANT SELECT ON p TO "former one", reports; ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT ON TABLES TO "former one";
 CREATE TABLE notes (a text); INSERT INTO notes VALUES ('COMMIT;'); ALTER TABLE notes OWNER TO leaver;
-CREATE POLICY own ON notes TO leaver USING (true);`);
+CREATE POLICY own ON notes TO leaver USING (true);
+CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8); ALTER AGGREGATE tally(*) OWNER TO shop;`);
     expect(await dumpNow()).toEqual(succeeded);
     await sql('DROP OWNED BY "former one", leaver; DROP USER "former one", leaver');
     const path = await latest();
@@ -135,12 +136,35 @@ CREATE POLICY own ON notes TO leaver USING (true);`);
     await sql('DROP TYPE p', 'copy');
     expect(await box.notes(restore({ path }, 'copy'))).toEqual([expect.stringContaining('leaver, "former one"')]);
     expect(await sql("SELECT DISTINCT tableowner FROM pg_tables WHERE schemaname = 'public'", 'copy')).toBe('staging');
+    expect(await sql("SELECT proowner::regrole FROM pg_proc WHERE proname = 'tally'", 'copy')).toBe('staging');
     expect(await sql('SET ROLE reports; SELECT price FROM p', 'copy')).toBe('5');
     expect(await sql("SELECT a, encode(lo_get(4711), 'escape') FROM notes", 'copy')).toBe('COMMIT;|large');
     expect(await sql("SELECT count(*) FROM pg_roles WHERE rolname IN ('leaver', 'former one')")).toBe('0');
     expect(await sql("SELECT tableowner FROM pg_tables WHERE tablename = 'p'"), 'the original').toBe('shop');
   },
 );
+
+test.each(['PostgreSQL', 'PostgreSQL 18'] as const)('%s: a restore keeps the settings of a database', async (name) => {
+  const { run, declare, sql, create, restore, dumpNow, latest } = await openWithDumps(name);
+  const files = {
+    '001-schema': 'CREATE SCHEMA app; ALTER DATABASE shop SET search_path = app, public',
+    '002-products': products,
+  };
+  await run(declare(files));
+  await sql(`CREATE USER "a reader"; ALTER ROLE "a reader" IN DATABASE shop SET work_mem = '9MB';
+ALTER DATABASE shop SET app.greeting = E'two\\nlines';
+ALTER DATABASE shop CONNECTION LIMIT 0; ALTER DATABASE shop SET default_transaction_read_only = on`);
+  expect(await dumpNow()).toEqual(succeeded);
+
+  await create('copy');
+  const later = declare({ ...files, '003-orders': 'CREATE TABLE orders ()' }, {}, 'copy');
+  await run(restore({ path: await latest() }, 'copy'), later);
+  expect(await sql('SELECT price FROM p; TABLE app.orders; SHOW app.greeting', 'copy')).toBe('5\ntwo\nlines');
+  expect(await sql('SHOW default_transaction_read_only', 'copy')).toBe('off');
+  const ofReader = `SELECT setconfig, datconnlimit FROM pg_db_role_setting JOIN pg_database d ON d.oid = setdatabase
+WHERE datname = 'copy' AND setrole <> 0`;
+  expect(await sql(ofReader)).toBe('{work_mem=9MB}|-1');
+});
 
 test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: an interrupted restore, a dropped definer, and USE', async (name) => {
   const { run, declare, sql, box, create, restore, dumpNow, latest } = await openWithDumps(name);
@@ -165,4 +189,18 @@ CREATE DEFINER = leaver@localhost TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET 
   expect(await sql(`SELECT count(*) FROM ${/konverge_unfinished_\w+/.exec(moved)?.[0]}.p`)).toBe('2');
   expect(await run(declare(both, {}, 'copy'))).toEqual(['apply 002-cents']);
   expect(await sql('SELECT price FROM p', 'copy')).toBe('500');
+});
+
+test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: stored programs are restored under another name', async (name) => {
+  const { run, declare, sql, create, restore, dumpNow, latest } = await openWithDumps(name);
+  const procedure = 'DELIMITER //\nCREATE PROCEDURE prices() BEGIN\nSELECT price FROM p\nUSE INDEX (PRIMARY);\nEND//';
+  await run(declare({ ...first, '002-prices': procedure }));
+  await sql('CREATE TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET @a = 1; ALTER DATABASE shop COLLATE utf8mb4_bin');
+  expect(await dumpNow()).toEqual(succeeded);
+  await sql('ALTER DATABASE shop COLLATE utf8mb4_unicode_ci');
+
+  await create('copy');
+  await run(restore({ path: await latest() }, 'copy'));
+  expect(await sql('SELECT @@collation_database'), 'the original').toBe('utf8mb4_unicode_ci');
+  expect(await sql('CALL prices()', 'copy')).toBe('5');
 });

@@ -79,7 +79,8 @@ describe.each(servers)('%s', (name) => {
     await sql('DELETE FROM p');
     expect(await dumpNow()).toEqual(failedWith('the database is empty'));
     await sql('DROP DATABASE shop', isPostgres ? 'postgres' : 'mysql');
-    expect(await dumpNow()).toEqual(failedWith('the dump has failed'));
+    // The pipe to gzip hides the exit code of MySQL's program, so only the dump's last line shows its failure.
+    expect(await dumpNow()).toEqual(failedWith(isPostgres ? 'the dump has failed' : 'the dump is not complete'));
     await create('shop');
     await run(declare(first));
     expect(await dumpNow()).toEqual(failedWith('the database was created anew'));

@@ -124,7 +124,7 @@ CREATE EXTENSION file_fdw; SELECT lo_from_bytea(4711, 'large');
 GRANT SELECT ON p TO "former one", reports; ALTER DEFAULT PRIVILEGES FOR ROLE shop GRANT SELECT ON TABLES TO "former one";
 CREATE TABLE notes (a text); INSERT INTO notes VALUES ('COMMIT;'); ALTER TABLE notes OWNER TO leaver;
 CREATE POLICY own ON notes TO leaver USING (true);
-CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8); ALTER AGGREGATE tally(*) OWNER TO shop;`);
+CREATE AGGREGATE tally(*) (sfunc = int8inc, stype = int8, initcond = 0); ALTER AGGREGATE tally(*) OWNER TO shop;`);
     expect(await dumpNow()).toEqual(succeeded);
     await sql('DROP OWNED BY "former one", leaver; DROP USER "former one", leaver');
     const path = await latest();
@@ -172,8 +172,9 @@ test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: an interrupted restore, a drop
   await run(declare(first));
   await sql(`CREATE USER leaver@localhost; GRANT ALL ON shop.* TO leaver@localhost;
 CREATE DEFINER = leaver@localhost VIEW v AS SELECT price FROM p;
-CREATE DEFINER = leaver@localhost TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET @a = 1; DROP USER leaver@localhost`);
+CREATE DEFINER = leaver@localhost TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET @a = 1`);
   expect(await dumpNow()).toEqual(succeeded);
+  await sql('DROP USER leaver@localhost');
   const path = await latest();
 
   await create('copy');
@@ -190,6 +191,9 @@ CREATE DEFINER = leaver@localhost TRIGGER t BEFORE DELETE ON p FOR EACH ROW SET 
   expect(await sql(`SELECT count(*) FROM ${/konverge_unfinished_\w+/.exec(moved)?.[0]}.p`)).toBe('2');
   expect(await run(declare(both, {}, 'copy'))).toEqual(['apply 002-cents']);
   expect(await sql('SELECT price FROM p', 'copy')).toBe('500');
+
+  await sql('CREATE USER leaver@localhost; GRANT ALL ON *.* TO leaver@localhost');
+  expect(await sql('SELECT price FROM v', 'copy'), 'the view reads the copy').toBe('500');
 });
 
 test.each(['MariaDB', 'MySQL 8.4'] as const)('%s: stored programs are restored under another name', async (name) => {

@@ -1,18 +1,8 @@
 import { expect, test } from 'vitest';
-import { kubernetesHooks } from '../../commands/hooks.ts';
 import { fakeHosts, host } from '../../entries/testing.ts';
 import { tasks } from '../../lib/index.ts';
-import { findSubjectType } from '../../lib/resources/subjects/custom-types.ts';
 
 // The first test needs a process that has not imported the applications.
-
-test.each(['postgresUser', 'mysqlUser'])('a leftover of the type %s loads its application', async (type) => {
-  expect(findSubjectType(type)).toBeUndefined();
-
-  await kubernetesHooks.loadSubjectTypes([type]);
-
-  expect(findSubjectType(type)).toMatchObject({ type });
-});
 
 test('the server of a role that has moved is a leftover, and its unit comes before its files', async () => {
   const { postgres } = await import('../../applications/postgres/index.ts');

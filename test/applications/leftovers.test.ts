@@ -1,11 +1,9 @@
 import { expect, test } from 'vitest';
+import { postgres } from '../../applications/postgres/index.ts';
 import { fakeHosts, host } from '../../entries/testing.ts';
 import { tasks } from '../../lib/index.ts';
 
-// The first test needs a process that has not imported the applications.
-
 test('the server of a role that has moved is a leftover, and its unit comes before its files', async () => {
-  const { postgres } = await import('../../applications/postgres/index.ts');
   const directory = '/etc/postgresql/15/main';
   const files = {
     [`${directory}/pg_hba.conf`]: '# BEGIN access (konverge)\nhost all all ::1/128 reject\n# END access (konverge)\n',

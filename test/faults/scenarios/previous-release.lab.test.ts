@@ -34,6 +34,8 @@ const shape: Shape = { controlPlane: [machine], workers: [machine], ipv6: true }
  */
 const announced: readonly string[] = [
   `${machine} backup-schedule file /usr/local/sbin/konverge-backup`,
+  `${machine} certificate-schedule file /usr/local/sbin/konverge-certificates`,
+  `${machine} certificate-schedule timer konverge-certificates`,
   `${machine} containerd unit containerd.service.d/konverge-order.conf`,
 ];
 

@@ -4,7 +4,7 @@ import { displayWidth } from './width.ts';
 /** A command is left as it is, so that it can be copied. */
 const commandField = /^ {2}command: /;
 /** The indentation of a line, with the label of a failure's field or the sign of a change. */
-const indentation = /^(?: {2}(?:output|from|fix): +| +(?:± )?)/;
+const indentation = /^(?: {2}(?:output|from|fix): +| +(?:\u00B1 )?)/;
 /** A word with the spaces before it. The hosts of `--limit` stay on its line. */
 const word = / *(?:--limit '\S+|[^ ]+)/g;
 

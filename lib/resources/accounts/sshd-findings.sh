@@ -35,6 +35,7 @@ print_sshd_findings() {
   case $config in *'pubkeyauthentication yes'*) ;; *'pubkeyauthentication no'*) echo disabled ;; esac
   if refuses_locked "$config" && getent shadow -- "$user" | grep -q '^[^:]*:!'; then echo locked; fi
   case $uid:$managed in [1-9]*:"${home%/}"/*)
+    # shellcheck disable=SC2012 # Only ls shows whether a directory has an ACL.
     case $(ls -ldnL "$home" | awk '{ print $1, $3 }') in d???------[!+]0 | d???------.\ 0) printf 'closed %s\n' "$home" ;; esac ;;
   esac
   case $config in *'strictmodes yes'*) ;; *) return 0 ;; esac

@@ -15,9 +15,11 @@ describe.each(shells)('%s', (shell) => {
   /** A shell stands for the controller manager. The stubs of pgrep and curl report a new, healthy one after its exit. */
   async function restart({ holder = hostname(), code = 0, exitsByItself = false, flag = '--leader-elect=true' }) {
     const folder = await tempDir();
-    const manager = spawn('sh', ['-c', 'read -r _', flag]);
+    const manager = spawn('sh', ['-c', 'echo started; read -r _', flag]);
     const exited = once(manager, 'exit');
     onTestFinished(() => void manager.kill('SIGKILL'));
+    // Until then, /proc may not have its arguments.
+    await once(manager.stdout, 'data');
 
     const lease = JSON.stringify({ spec: { holderIdentity: `${holder}_1234` } });
     const stubs = await stubCommands({

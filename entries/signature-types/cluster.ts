@@ -16,5 +16,6 @@ export type { ClusterPlaybook } from '../../commands/node-task.ts';
 export type { MirrorVars } from '../../kube/downloads/mirrors.ts';
 export type { Key, PackageRepositories, Source, SourceVars } from '../../kube/downloads/sources.ts';
 export type { FileContent } from '../../kube/kubeadm/component-files.ts';
+export type { NodeIdentity } from '../../kube/kubelet/serving-requests.ts';
 export type { ReadResult } from '../../lib/cli/commands.ts';
 export type { FinishedRun, RemoteChart } from '../../lib/internal.ts';

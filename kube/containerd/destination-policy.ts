@@ -41,7 +41,7 @@ const listImages = sh`timeout 20 ${binDir}/ctr -n k8s.io images ls | awk -v limi
 /** The policy depends on which requests go through a proxy, so ctr needs the settings of the daemon. */
 const useDaemonProxy = sh`unset HTTP_PROXY HTTPS_PROXY NO_PROXY http_proxy https_proxy no_proxy
 pid=$(systemctl show --property MainPID --value containerd.service 2>/dev/null)
-while IFS= read -r setting; do [ -z "$setting" ] || export "$setting"; done <<EOF
+while IFS= read -r setting; do [ -z "$setting" ] || export "\${setting?}"; done <<EOF
 $(tr '\0' '\n' 2>/dev/null <"/proc/$pid/environ" | grep -iE '^(https?|no)_proxy=')
 EOF`;
 

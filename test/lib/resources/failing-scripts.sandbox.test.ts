@@ -62,7 +62,7 @@ test('unless gives the exit code of its last command', async () => {
 
 test('until, when and a probe go on after a failed statement', async () => {
   const host = await machine();
-  const script = sh`false; false | echo reached`;
+  const script = sh`false; false | { cat; echo reached; }`;
   expect(await host.ensure(waitFor('x', { until: script, seconds: 5, fix: 'wait' }))).toEqual([]);
   expect(await host.check(reboot({ when: script }))).toEqual(['reboot for its condition']);
 

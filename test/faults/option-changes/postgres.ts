@@ -18,9 +18,10 @@ const onPostgres = {
   observe: sh`${psql} -c '\du' -c ${selectMembers} -c '\l' -c '\dn+' -c '\dp' -c '\ddp'`,
 };
 
-const unsetStays = documented(
-  /ada|shop/,
-  '`login`, `owner` and the membership of an ordinary role stay if they are left out',
+const unsetStays = documented(/ada/, '`login` and the membership of an ordinary role stay if they are left out');
+const ownerStays = documented(
+  /shop|eve=CTc\/eve$/,
+  "`owner` stays if it is left out, and so do the owner's privileges",
 );
 const attribute = (name: string, to: boolean) => [
   { with: { [name]: !to }, to },
@@ -52,7 +53,7 @@ export const postgresWalks: Walks = {
       port: isIdentity,
       owner: [
         { with: { owner: 'bob' }, to: 'eve' },
-        { to: 'eve', back: unsetStays },
+        { to: 'eve', back: ownerStays },
       ],
       transferObjects:
         'it only acts when the owner changes; test/applications/postgres/access.servers.test.ts does that',

@@ -78,8 +78,10 @@ export function findViolation(file: string, target: string): string | undefined 
 function findApplicationViolation(file: string, target: string): string | undefined {
   const ownFolder = `${file.split('/').slice(0, 2).join('/')}/`;
   const isAllowed =
-    target === 'lib/index.ts' || [ownFolder, 'applications/shared/'].some((folder) => target.startsWith(folder));
-  return isAllowed ? undefined : 'an application imports only lib/index.ts, its own folder and applications/shared';
+    target === 'lib/index.ts' || [ownFolder, 'applications/database-data/'].some((folder) => target.startsWith(folder));
+  return isAllowed
+    ? undefined
+    : 'an application imports only lib/index.ts, its own folder and applications/database-data';
 }
 
 /** The parts of cluster/, from the lowest to the highest. All of them may use the types of vars.ts. */

@@ -21,7 +21,7 @@ const marker = '# {mark} DEMO';
 const change = { path: 'a', from: 'a', to: 'b', dependsOn: 'a', text: { before: 'a', after: 'b' } };
 const localFile = import.meta.filename;
 const chartFolder = `${import.meta.dirname}/../fixtures/charts/sample`;
-const migrations = `${import.meta.dirname}/../applications/shared/data/sample`;
+const migrations = `${import.meta.dirname}/../applications/database-data/sample`;
 const inlineKey = { text: '-----BEGIN PGP PUBLIC KEY BLOCK-----' };
 /** A stub: only its name is that of a package. */
 const packageFile = `${import.meta.dirname}/stub.deb`;

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { type Script, sh } from '../../../lib/index.ts';
-import { type Contents, type Database, noDatabase } from '../../shared/data/database.ts';
+import { type Contents, type Database, noDatabase } from '../../database-data/database.ts';
 import { checkName, equals, identifier, storedName, text } from '../names.ts';
 import { noChanges, onServer, serverResource } from '../resource.ts';
 import { type MysqlServerOptions, parseAnswer, type Server } from '../server.ts';

@@ -1,5 +1,5 @@
 import { type AnyResource, sh } from '../../../lib/index.ts';
-import { type DumpOptions, dumpResources } from '../../shared/data/dump.ts';
+import { type DumpOptions, dumpResources } from '../../database-data/dump.ts';
 import type { MysqlServerOptions } from '../server.ts';
 import { connectionFlags, databaseOf, tables } from './contents.ts';
 

@@ -1,6 +1,6 @@
 import type { Resource } from '../../../lib/index.ts';
-import type { Migration } from '../../shared/data/migration-files.ts';
-import { type MigrationsOptions, migrationsResource } from '../../shared/data/migrations.ts';
+import type { Migration } from '../../database-data/migration-files.ts';
+import { type MigrationsOptions, migrationsResource } from '../../database-data/migrations.ts';
 import { identifier } from '../names.ts';
 import type { MysqlServerOptions } from '../server.ts';
 import { clientIn, databaseOf, fromTables, tables, takeLock } from './contents.ts';

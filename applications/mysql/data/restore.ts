@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { type Resource, refused, type Script, sh, type Writer } from '../../../lib/index.ts';
-import { longRunning } from '../../shared/data/database.ts';
-import { type Dump, type RestoreOptions, restoreResource } from '../../shared/data/restore.ts';
+import { longRunning } from '../../database-data/database.ts';
+import { type Dump, type RestoreOptions, restoreResource } from '../../database-data/restore.ts';
 import { identifier, text } from '../names.ts';
 import { type MysqlServerOptions, parseAnswer, queryScript, type Rows } from '../server.ts';
 import {

@@ -1,7 +1,7 @@
 // Reads what a database has, and konverge's records in it.
 
 import { type Script, sh, z } from '../../../lib/index.ts';
-import { type Contents, type Database, noDatabase } from '../../shared/data/database.ts';
+import { type Contents, type Database, noDatabase } from '../../database-data/database.ts';
 import { psql } from '../psql.ts';
 import { noChanges, type PostgresServerOptions, serverResource } from '../resource.ts';
 import { addressOf } from '../servers.ts';

@@ -1,5 +1,5 @@
 import { type AnyResource, type Script, sh } from '../../../lib/index.ts';
-import { type DumpOptions, dumpResources } from '../../shared/data/dump.ts';
+import { type DumpOptions, dumpResources } from '../../database-data/dump.ts';
 import type { PostgresServerOptions } from '../resource.ts';
 import { addressOf, onServer } from '../servers.ts';
 import { connectTo, databaseOf } from './contents.ts';

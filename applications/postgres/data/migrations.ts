@@ -1,6 +1,6 @@
 import { type Resource, sh } from '../../../lib/index.ts';
-import type { Migration } from '../../shared/data/migration-files.ts';
-import { type MigrationsOptions, migrationsResource } from '../../shared/data/migrations.ts';
+import type { Migration } from '../../database-data/migration-files.ts';
+import { type MigrationsOptions, migrationsResource } from '../../database-data/migrations.ts';
 import type { PostgresServerOptions } from '../resource.ts';
 import { literal } from '../sql.ts';
 import { createRecords, databaseOf, psqlIn, selectOwner, takeLock } from './contents.ts';

@@ -1,6 +1,6 @@
 import { asKonvergeError, type Resource, refused, type Script, sh, type Writer } from '../../../lib/index.ts';
-import { longRunning } from '../../shared/data/database.ts';
-import { type Dump, type RestoreOptions, restoreResource } from '../../shared/data/restore.ts';
+import { longRunning } from '../../database-data/database.ts';
+import { type Dump, type RestoreOptions, restoreResource } from '../../database-data/restore.ts';
 import { transferBetween } from '../ownership.ts';
 import type { PostgresServerOptions } from '../resource.ts';
 import { displayName, identifier, literal } from '../sql.ts';

@@ -1,4 +1,4 @@
-// The tests in test/applications/shared/data cause these faults on real servers. Here, the server's answer is given.
+// The tests in test/applications/database-data cause these faults on real servers. Here, the server's answer is given.
 
 import { hash } from 'node:crypto';
 import { mysqlMigrations, mysqlRestore } from '../../../entries/mysql.ts';

@@ -53,7 +53,7 @@ const onPostgres = (sql: string, resource: Case['resource']): Case => ({
   setup: () => sh`runuser -u postgres -- psql -c ${sql}`,
   resource,
 });
-const migrations = { from: `${import.meta.dirname}/../../applications/shared/data/sample` };
+const migrations = { from: `${import.meta.dirname}/../../applications/database-data/sample` };
 const inPostgres = { database: 'postgres' };
 const repository = ({ folder }: Fixtures) =>
   k.packageRepo('sample', {

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { compareVersions, readMigrations, versionOf } from '../../../../applications/shared/data/migration-files.ts';
-import { mysqlDump } from '../../../../entries/mysql.ts';
-import { postgresDump, postgresMigrations, postgresRestore } from '../../../../entries/postgres.ts';
-import { writeFiles } from '../../../architecture/faults/case.ts';
-import { assertProperty } from '../../../fuzz/property.ts';
-import { tempDir } from '../../../support/resource-harness.ts';
+import { compareVersions, readMigrations, versionOf } from '../../../applications/database-data/migration-files.ts';
+import { mysqlDump } from '../../../entries/mysql.ts';
+import { postgresDump, postgresMigrations, postgresRestore } from '../../../entries/postgres.ts';
+import { writeFiles } from '../../architecture/faults/case.ts';
+import { assertProperty } from '../../fuzz/property.ts';
+import { tempDir } from '../../support/resource-harness.ts';
 
 const from = join(import.meta.dirname, 'sample');
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { acceptNotes, sh } from '../../../../lib/index.ts';
-import { converge } from '../../../support/resource-harness.ts';
+import { acceptNotes, sh } from '../../../lib/index.ts';
+import { converge } from '../../support/resource-harness.ts';
 import { cents, open, products, servers } from './servers.ts';
 
 const first = { '001-products': products };

@@ -14,7 +14,7 @@ import {
   sh,
   type WriteOptions,
   type Writer,
-} from '../../../lib/index.ts';
+} from '../../lib/index.ts';
 
 export interface MigrationRecord {
   readonly version: string;

@@ -2,7 +2,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import { hash } from 'node:crypto';
-import { badInput, localTree } from '../../../lib/index.ts';
+import { badInput, localTree } from '../../lib/index.ts';
 
 export interface Migration {
   /** The numbers at the start of the name, without leading zeros, such as `1.2`. It identifies the migration. */

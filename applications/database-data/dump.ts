@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { inspect } from 'node:util';
-import { type AnyResource, badInput, sh, timer } from '../../../lib/index.ts';
+import { type AnyResource, badInput, sh, timer } from '../../lib/index.ts';
 import { type Database, dataResource } from './database.ts';
 import { type Dumper, type DumpFiles, dumpJob, unfinishedName } from './dump-job.ts';
 

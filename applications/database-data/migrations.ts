@@ -2,7 +2,7 @@
 // transaction. So whatever commits a part of a migration also commits a record that says so.
 
 import { inspect } from 'node:util';
-import { badInput, type Resource, type Script, sh, type Writer } from '../../../lib/index.ts';
+import { badInput, type Resource, type Script, sh, type Writer } from '../../lib/index.ts';
 import { attempt, type Contents, type Database, type DataState, dataResource, longRunning } from './database.ts';
 import { type Migration, noTransaction, readMigrations } from './migration-files.ts';
 import { describeRepair, isFinished, planMigrations } from './migration-plan.ts';

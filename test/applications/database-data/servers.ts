@@ -3,16 +3,16 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll } from 'vitest';
-import * as my from '../../../../entries/mysql.ts';
-import * as pg from '../../../../entries/postgres.ts';
-import { fakeHosts } from '../../../../entries/testing.ts';
-import { type AnyResource, sh, tasks } from '../../../../lib/index.ts';
-import { host as inventoryHost } from '../../../../lib/testing/hosts.ts';
-import { type Machine, machine } from '../../../lib/resources/machine.ts';
-import { type Flavor, type MysqlServer, startMysql } from '../../../support/mysql-server.ts';
-import { runOn, tempDir } from '../../../support/resource-harness.ts';
-import { hostWith } from '../../mysql/host.ts';
-import { type Build, startServer } from '../../postgres/server.ts';
+import * as my from '../../../entries/mysql.ts';
+import * as pg from '../../../entries/postgres.ts';
+import { fakeHosts } from '../../../entries/testing.ts';
+import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
+import { host as inventoryHost } from '../../../lib/testing/hosts.ts';
+import { type Machine, machine } from '../../lib/resources/machine.ts';
+import { type Flavor, type MysqlServer, startMysql } from '../../support/mysql-server.ts';
+import { runOn, tempDir } from '../../support/resource-harness.ts';
+import { hostWith } from '../mysql/host.ts';
+import { type Build, startServer } from '../postgres/server.ts';
 
 export const servers = ['PostgreSQL', 'PostgreSQL 18', 'MariaDB', 'MySQL 8.4'] as const;
 export type ServerName = (typeof servers)[number];

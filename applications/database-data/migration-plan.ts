@@ -1,6 +1,6 @@
 // Compares the migrations of a project with the records of a database.
 
-import { type Diagnostic, type Fault, fault } from '../../../lib/index.ts';
+import { type Diagnostic, type Fault, fault } from '../../lib/index.ts';
 import type { Assessment, Contents, MigrationRecord } from './database.ts';
 import { compareVersions, type Migration } from './migration-files.ts';
 

@@ -1,8 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { sh } from '../../../../lib/index.ts';
-import { runOn, tempDir } from '../../../support/resource-harness.ts';
+import { sh } from '../../../lib/index.ts';
+import { runOn, tempDir } from '../../support/resource-harness.ts';
 import { cents, open, products, type ServerName, servers } from './servers.ts';
 
 const first = { '001-products': products };

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto';
 import { basename, posix } from 'node:path';
-import { badInput, fault, localFile, type Resource, refused, sh } from '../../../lib/index.ts';
+import { badInput, fault, localFile, type Resource, refused, sh } from '../../lib/index.ts';
 import {
   type Assessment,
   attempt,

@@ -1,7 +1,7 @@
 // The script that makes a dump, decides whether it counts, and removes old ones.
 
 import { posix } from 'node:path';
-import { type Script, sh } from '../../../lib/index.ts';
+import { type Script, sh } from '../../lib/index.ts';
 
 export interface Dumper {
   /** The end of a dump's name, such as `.dump`. */

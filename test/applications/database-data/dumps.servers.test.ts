@@ -1,9 +1,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { sh } from '../../../lib/index.ts';
 import { runOn, tempDir } from '../../support/resource-harness.ts';
-import { cents, open, products, type ServerName, servers } from './servers.ts';
+import { cents, open, products, type ServerName, servers, stopServers } from './servers.ts';
+
+afterAll(stopServers);
 
 const first = { '001-products': products };
 const both = { ...first, '002-cents': cents };

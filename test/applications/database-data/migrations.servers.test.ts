@@ -1,7 +1,9 @@
-import { describe, expect, test } from 'vitest';
+import { afterAll, describe, expect, test } from 'vitest';
 import { acceptNotes, sh } from '../../../lib/index.ts';
 import { converge } from '../../support/resource-harness.ts';
-import { cents, open, products, servers } from './servers.ts';
+import { cents, open, products, servers, stopServers } from './servers.ts';
+
+afterAll(stopServers);
 
 const first = { '001-products': products };
 const both = { ...first, '002-cents': cents };

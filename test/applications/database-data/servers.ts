@@ -2,7 +2,6 @@
 
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll } from 'vitest';
 import * as my from '../../../entries/mysql.ts';
 import * as pg from '../../../entries/postgres.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
@@ -39,7 +38,13 @@ async function openPostgres(build: Build) {
 
 /** These take seconds to start, so the tests of a file share them. */
 const running = new Map<Flavor, Promise<MysqlServer>>();
-afterAll(() => Promise.all(running.values().map(async (server) => (await server).stop())));
+
+/** For `afterAll` in each test file. Files share this module, so a hook here would serve only the first of a worker. */
+export async function stopServers(): Promise<void> {
+  const started = [...running.values()];
+  running.clear();
+  await Promise.all(started.map(async (server) => (await server).stop()));
+}
 
 async function openMysql(flavor: Flavor): ReturnType<typeof openPostgres> {
   const server = await running.getOrInsertComputed(flavor, () => startMysql(flavor));

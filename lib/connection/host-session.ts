@@ -13,7 +13,7 @@ import type { RunOptions, SequenceResults, SequenceStep, Session, SessionResult 
 import { inlineLimit } from './shell/frame.ts';
 import type { Isolation } from './shell/isolation.ts';
 import { createOutputCopy, type Output, type OutputCopy, parseOutputCopy } from './shell/output-copy.ts';
-import { buildSequence } from './shell/sequence.ts';
+import { buildSequence, sequenceSeconds } from './shell/sequence.ts';
 import type { Job } from './shell/shell.ts';
 import { bufferToSource, prepareUpload } from './shell/upload.ts';
 
@@ -61,7 +61,9 @@ export class HostSession implements Session {
 
   async runSequence(steps: readonly SequenceStep[], probes: readonly Script[]): Promise<SequenceResults> {
     const sequence = buildSequence(steps);
-    const { results, probeError } = await runKeepingResult(this, [sequence.script, ...probes]);
+    const longest = Math.max(0, ...steps.map(({ timeoutMs = defaultTimeoutMs }) => timeoutMs));
+    const timeoutMs = longest + sequenceSeconds * 1000;
+    const { results, probeError } = await runKeepingResult(this, [sequence.script, ...probes], { timeoutMs });
     const [result, ...probed] = results;
     return { steps: result === undefined ? [] : sequence.split(result), probes: probed, probeError };
   }

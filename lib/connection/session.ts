@@ -49,7 +49,13 @@ export interface SessionResult extends CommandResult {
 
 export interface SequenceStep {
   readonly script: Script;
-  readonly stdin?: Buffer;
+  readonly stdin?: Buffer | undefined;
+  /** The longest one is the limit of the sequence. */
+  readonly timeoutMs?: number | undefined;
+  /** The sequence ends after this step if it prints to stdout. */
+  readonly endsOnOutput?: boolean;
+  /** A sequence that has taken long ends before this step. */
+  readonly mayBePostponed?: boolean;
   /** Runs without a subshell, which saves a process. It must not change the directory. After an `exit`, it has no result. */
   readonly isCheck?: boolean;
 }

@@ -1,32 +1,45 @@
 import type { Script } from '../script/sh.ts';
 import type { AnyResource, PriorChanges, Resource } from './contract.ts';
 
-/** Lets the engine send the writes of several resources in one round trip. The host then decides whether to go on. */
+/**
+ * Lets the engine send the commands of several resources in one round trip. It finds them by calling `apply` with a host
+ * on which each command succeeds and prints nothing, and calls it again with the real results. So `apply` may have no
+ * other effects than those through its Writer, and no random name that two of its commands share.
+ */
 export interface BatchedWrite<State = unknown> {
   /** Exits 0 unless the state has changed since the probe, for example through an earlier resource. */
   readonly isAsProbed: Script;
   /** Like `isAsProbed`, for whether the directories above the path hide its content. No write of a batch changes that. */
   readonly isAsPrivate?: Script | undefined;
-  /** The only command of `apply`. Without it, the resource is a part of a batch only while it is up to date. */
-  readonly command?: { readonly script: Script; readonly stdin?: Buffer };
-  /** Exits 0 if the command has led to the desired state. It is not needed if the command's exit code shows that. */
+  /** Set if the resource is a part of a batch only while it is up to date. */
+  readonly isAlone?: boolean;
+  /** Exits 0 if the commands have led to the desired state. It is not needed if their exit codes show that. */
   readonly isConverged?: Script | undefined;
-  /** The state after the command, from which later resources with the same probe continue. */
+  /** The state that the earlier writes will leave, if that is not the probed one. `isAsProbed` must confirm it. */
+  readonly before?: State;
+  /** The state after the commands, from which later resources with the same probe continue. */
   readonly after?: State;
 }
 
 export interface Batchable<State = unknown> {
-  readonly path: string;
+  /** Set if `apply` only writes this path. Such writes share a batch only with each other. */
+  readonly path?: string;
   /** Set if the write makes the path a symlink or removes it. Other paths may then lead elsewhere. */
   readonly redirects?: boolean;
-  /** Returns undefined for a state with which the resource cannot be a part of a batch. */
-  describe(state: State, prior: PriorChanges): BatchedWrite<State> | undefined;
+  /**
+   * Returns undefined if the resource cannot be a part of the batch: in this state, or after the writes of `earlier`. Those
+   * are probed after the last write, so this one must not undo them. Must be pure.
+   */
+  describe(state: State, prior: PriorChanges, earlier: readonly AnyResource[]): BatchedWrite<State> | undefined;
 }
 
 /** Unlike a trait, this does not pass to a copy of the resource, which may have another `diff` or `apply`. */
 const batchables = new WeakMap<AnyResource, Batchable>();
 
-export function withBatchedWrite<State>(resource: Resource<State>, batchable: Batchable<State>): Resource<State> {
+export function withBatchedWrite<State, R extends Resource<State, unknown>>(
+  resource: R & Resource<State, unknown>,
+  batchable: Batchable<State>,
+): R {
   batchables.set(resource, batchable);
   return resource;
 }

@@ -2,14 +2,15 @@
 
 import { posix } from 'node:path';
 import type { SequenceStep } from '../../connection/session.ts';
-import { inlineLimit } from '../../connection/shell/frame.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
-import { containsMask } from '../../core/secret-mask.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
+import type { AnyResource, RunProgress } from '../../resources/contract.ts';
 import { ancestorsOf } from '../../resources/files/path-ancestors.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
+import { traitsOf } from '../../resources/traits.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
+import { recordCommands } from './batch-recording.ts';
 import { type BatchedSave, type EnsureCall, type Item, positionOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
 
@@ -22,112 +23,148 @@ const candidateRange = 400;
 
 export interface Write {
   readonly item: Item;
-  /** Its checks, the commands that save the previous state and notify handlers, and `command`, in order. */
+  /** Its checks, the commands that save the previous state and notify handlers, and `commands`, in order. */
   readonly steps: readonly SequenceStep[];
-  readonly command: SequenceStep;
+  /** The commands of its apply. */
+  readonly commands: readonly SequenceStep[];
   readonly save: BatchedSave | undefined;
   /** The states that those checks confirm: of the item, and of the unchanged ones before it. */
   readonly states: ReadonlyMap<Item, unknown>;
 }
 
 /**
- * Returns the first item, and those that may be written in one batch with it. What a later one will find is still open,
- * because a mount or a package, for example, can bring its file. So can a link above it.
+ * Returns the first item, and those that may be recorded and written together with it. What a later one will find is still
+ * open, because a mount or a package, for example, can bring its file. So can a link above it.
  */
 export function selectCandidates(call: EnsureCall, first: Item): readonly Item[] {
   const candidates: Item[] = [];
   const redirected = new Set<string>();
   const start = positionOf(call, first);
   for (const item of call.items.slice(start, start - (start % candidateRange) + candidateRange)) {
-    const batchable = batchableOf(item.resource);
-    if (batchable === undefined) break;
+    const previous = candidates.at(-1);
+    if (previous !== undefined && !mayFollow(previous.resource, item.resource)) break;
 
-    const path = trimTrailingSlashes(posix.normalize(batchable.path));
-    if ([path, ...ancestorsOf(path)].some((each) => redirected.has(each))) break;
-    if (batchable.redirects === true && item.resource.diff(item.state, call.prior).length > 0) redirected.add(path);
+    const batchable = batchableOf(item.resource);
+    if (batchable?.path !== undefined) {
+      const path = trimTrailingSlashes(posix.normalize(batchable.path));
+      if ([path, ...ancestorsOf(path)].some((each) => redirected.has(each))) break;
+      if (batchable.redirects === true && item.resource.diff(item.state, call.prior).length > 0) redirected.add(path);
+    }
     candidates.push(item);
   }
-  return candidates.length === 0 ? [first] : candidates;
+  return candidates;
 }
 
-export function selectWrites(call: EnsureCall, first: Item): readonly Write[] {
+function mayFollow(previous: AnyResource, next: AnyResource): boolean {
+  const [wasBatchable, isBatchable] = [previous, next].map((resource) => batchableOf(resource) !== undefined);
+  if (wasBatchable !== isBatchable) return false;
+  return previous.kind === next.kind || (isBatchable === true && traitsOf(previous).installsPackages !== true);
+}
+
+export async function selectWrites(call: EnsureCall, first: Item): Promise<readonly Write[]> {
+  const candidates = selectCandidates(call, first);
+  if (candidates.length < 2) return [];
+
   const writes: Write[] = [];
   /** What the writes so far will leave, by the text of their probe. */
   const predicted = new Map<string, unknown>();
+  const changed = new Set<AnyResource>();
+  const prior: RunProgress = { ...call.prior, changed: (other) => changed.has(other) || call.prior.changed(other) };
   let checks: Script[] = [];
   let states = new Map<Item, unknown>();
 
-  for (const item of selectCandidates(call, first)) {
+  for (const item of candidates) {
     // A group has its own turn, and its checks come before any later change.
     if (item.rollback !== first.rollback) break;
     if (writes.length === maxWrites || checks.length > maxUnchangedInARow) break;
     const { resource } = item;
-    const state = predicted.get(resource.probe.script.text) ?? item.state;
-    const write = describeWrite(call, { resource, state }, writes);
+    const probed = predicted.get(resource.probe.script.text) ?? item.state;
+    const write = await describeWrite(call, prior, { resource, state: probed }, writes);
     if (write === undefined) break;
 
+    const { state } = write;
     states.set(item, state);
     if (item !== first) checks.push(write.isAsProbed);
-    if (write.command === undefined) continue;
+    if (write.commands.length === 0) continue;
 
     if (item !== first) checks.push(...listWriteChecks(item, write, writes));
 
     const save = item === first ? undefined : item.rollback?.saveInBatch({ resource, state });
-    const isNotifying = notifies(call, { resource, state });
+    const isNotifying = notifies({ ...call, prior }, { resource, state });
     const preparations = [...(save ? [save.script] : []), ...(isNotifying ? listNotifyScripts(call, resource) : [])];
 
     const stamp = isNotifying ? touchStamp(resource) : undefined;
     const prelude = item.rollback?.guard(stamp) ?? stamp ?? sh``;
-    const command = { ...write.command, script: lines(prelude, write.command.script) };
+    const commands = write.commands.map((command) => ({
+      ...command,
+      script: { ...command.script, text: lines(prelude, command.script).text },
+    }));
     const steps = [
-      ...checks.map(toCheck),
+      ...checks.map((script) => ({ script, isCheck: true, mayBePostponed: true })),
       ...preparations.map((script) => ({ script })),
-      command,
-      ...(write.isConverged ? [toCheck(write.isConverged)] : []),
+      ...commands,
+      ...(write.isConverged ? [{ script: write.isConverged, isCheck: true }] : []),
     ];
-    writes.push({ item, command, save, steps, states });
+    writes.push({ item, commands, save, steps, states });
     if (write.after !== undefined) predicted.set(resource.probe.script.text, write.after);
+    if (isNotifying) changed.add(resource);
     checks = [];
     states = new Map();
   }
   return writes;
 }
 
-const toCheck = (script: Script): SequenceStep => ({ script, isCheck: true });
+interface DescribedWrite extends BatchedWrite {
+  /** The state in which the item is at its turn. */
+  readonly state: unknown;
+  /** There are none if it is up to date. */
+  readonly commands: readonly SequenceStep[];
+}
 
-/** Returns undefined if the item cannot follow the earlier writes. One that is up to date has no command. */
-function describeWrite(
-  { prior }: EnsureCall,
-  { resource, state }: Item,
-  earlier: readonly Write[],
-): BatchedWrite | undefined {
+/** Returns undefined if the item cannot follow the earlier writes. */
+async function describeWrite(
+  { context }: EnsureCall,
+  prior: RunProgress,
+  { resource, state: probed }: Item,
+  writes: readonly Write[],
+): Promise<DescribedWrite | undefined> {
+  const earlier = writes.map(({ item }) => item.resource);
   try {
-    const write = batchableOf(resource)?.describe(state, prior);
-    if (write === undefined || refusalOf(resource, state) !== undefined) return undefined;
-    if (resource.diff(state, prior).length === 0) return { isAsProbed: write.isAsProbed };
+    const write = batchableOf(resource)?.describe(probed, prior, earlier);
+    if (write === undefined) return undefined;
 
-    const { command, after } = write;
-    const stdin = command?.stdin ?? Buffer.alloc(0);
-    if (command === undefined || stdin.length > inlineLimit || containsMask(stdin)) return undefined;
+    const state = write.before ?? probed;
+    if (refusalOf(resource, state) !== undefined) return undefined;
+    if (resource.diff(state, prior).length === 0) return { ...write, state, commands: [] };
 
-    const isUndone = ({ item }: Write): boolean =>
-      item.resource.probe.script.text === resource.probe.script.text && item.resource.diff(after, prior).length > 0;
-    return after !== undefined && earlier.some(isUndone) ? undefined : write;
+    if (write.isAlone === true || earlier.some((other) => mayUndo(resource, write, other, prior))) return undefined;
+    return { ...write, state, commands: await recordCommands(context.session.host, { resource, state }, prior) };
   } catch {
-    // The resource throws this again in its own turn.
+    // The resource throws its own error again in its turn.
     return undefined;
   }
 }
 
+function mayUndo(resource: AnyResource, { after }: BatchedWrite, earlier: AnyResource, prior: RunProgress): boolean {
+  const [isPath, isEarlierPath] = [resource, earlier].map((each) => batchableOf(each)?.path !== undefined);
+  // A program may rewrite any file, and any file may change what a program reports.
+  if (isPath !== isEarlierPath) return true;
+  if (isPath === false) return resource.kind === earlier.kind && resource.id === earlier.id;
+
+  const hasSameProbe = earlier.probe.script.text === resource.probe.script.text;
+  return after !== undefined && hasSameProbe && earlier.diff(after, prior).length > 0;
+}
+
 /** Returns what the host must confirm before a write, in addition to `isAsProbed`. */
 function listWriteChecks(item: Item, { isAsPrivate }: BatchedWrite, earlier: readonly Write[]): readonly Script[] {
-  const batchable = batchableOf(item.resource);
-  if (batchable?.redirects !== true) return item.isOutdated === true && isAsPrivate !== undefined ? [isAsPrivate] : [];
+  const { path, redirects } = batchableOf(item.resource) ?? {};
+  if (path === undefined || redirects !== true)
+    return item.isOutdated === true && isAsPrivate !== undefined ? [isAsPrivate] : [];
 
   // An earlier write may have gone to this path under another name, or through it.
   const written = earlier.flatMap((write) => batchableOf(write.item.resource)?.path ?? []);
   return [
-    sh`[ ! -d ${batchable.path} ] || exit
-for written in ${written}; do ! [ "$written" -ef ${batchable.path} ] || exit; done`,
+    sh`[ ! -d ${path} ] || exit
+for written in ${written}; do ! [ "$written" -ef ${path} ] || exit; done`,
   ];
 }

@@ -1,12 +1,14 @@
 // Sends the writes of consecutive resources in one round trip. Each resource then goes through its usual steps with the
 // stored results, so that its errors, output and events are those of a write of its own.
 
-import type { Session } from '../../connection/session.ts';
+import type { RunOptions, Session } from '../../connection/session.ts';
+import { splitLines } from '../../connection/shell/splitter.ts';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseProbeResult } from '../results.ts';
+import { silentSuccess } from './batch-recording.ts';
 import { selectWrites, type Write } from './batch-selection.ts';
 import { type EnsureCall, type Item, itemsFrom, positionOf } from './call.ts';
 import { selectToReprobe } from './probe.ts';
@@ -20,9 +22,10 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   // With a plan, each change is approved and recorded right before it is made.
   if (session.runSequence === undefined || changeHistory !== undefined) return;
 
-  const writes = selectWrites(call, first);
-  const last = writes.at(-1)?.item ?? first;
-  if (last === first) return;
+  const writes = await selectWrites(call, first);
+  const lastWrite = writes.at(-1);
+  if (lastWrite === undefined || lastWrite.item === first) return;
+  const last = lastWrite.item;
 
   const earlier = call.items.slice(positionOf(call, first), positionOf(call, last));
   const probes = [
@@ -31,64 +34,97 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   const steps = writes.flatMap((write) => write.steps);
   try {
     const answer = await session.runSequence(steps, probes);
-    const results = writes.flatMap(({ command }) => answer.steps[steps.indexOf(command)] ?? []);
-    storeResults(
-      session,
-      writes,
-      results,
-      new Map(probes.map((probe, i) => [probe, answer.probes[i]])),
-      answer.probeError,
-    );
+    const resultOf = new Map(answer.steps.map((result, i) => [steps[i], result]));
+    storeResults(session, writes, {
+      results: writes.map(({ commands }) => commands.flatMap((command) => resultOf.get(command) ?? [])),
+      probed: new Map(probes.map((probe, i) => [probe, answer.probes[i]])),
+      probeError: answer.probeError,
+    });
   } catch (thrown) {
     const error = asKonvergeError(thrown);
-    if (error.code !== 'ConnectionLost') throw error.with({ touched: true });
-    await findFinishedWrites(call, writes);
+    if (error.code !== 'ConnectionLost' && error.code !== 'TimedOut') throw error.with({ touched: true });
+
+    const unfinished = await findFinishedWrites(call, writes);
+    if (error.code === 'TimedOut') failWrite(session, unfinished ?? lastWrite, error.with({ touched: true }));
   }
 }
 
-const success: CommandResult = { code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 };
-
-/** After a lost connection, only the states tell how far the host has got. */
-async function findFinishedWrites({ context, prior }: EnsureCall, writes: readonly Write[]): Promise<void> {
+/** Without the batch's answer, only the states tell how far the host has got. Returns the first write that is not done. */
+async function findFinishedWrites(
+  { context, prior }: EnsureCall,
+  writes: readonly Write[],
+): Promise<Write | undefined> {
   const probes = writes.map(({ item }) => item.resource.probe.script);
   const probed = await context.session.run(probes, { repeatable: true });
-  const isFinished = writes.map(({ item: { resource } }, i) => {
+
+  const results: (readonly CommandResult[])[] = [];
+  for (const [i, { item, commands }] of writes.entries()) {
     try {
-      return resource.diff(parseProbeResult(resource.probe, probed[i], resource.id), prior).length === 0;
+      const state = parseProbeResult(item.resource.probe, probed[i], item.resource.id);
+      if (item.resource.diff(state, prior).length > 0) {
+        // Some of its commands may have run. A later item is probed again after the write before it.
+        if (i === 0) item.state = state;
+        break;
+      }
     } catch {
       // The probe fails again in the resource's own turn.
-      return false;
+      break;
     }
-  });
-  const results = Array.from({ length: [...isFinished, false].indexOf(false) }, () => success);
-  storeResults(context.session, writes, results, new Map(probes.map((probe, i) => [probe, probed[i]])));
+    results.push(commands.map(() => silentSuccess));
+  }
+
+  storeResults(context.session, writes, { results, probed: new Map(probes.map((probe, i) => [probe, probed[i]])) });
+  return writes[results.length];
 }
 
-/** `results` has one entry for each write that has run. */
-function storeResults(
-  session: Session,
-  writes: readonly Write[],
-  results: readonly CommandResult[],
-  probed: ReadonlyMap<Script, CommandResult | undefined>,
-  probeError?: KonvergeError,
-): void {
-  for (const [i, { item, save, states }] of writes.entries()) {
-    const result = results[i];
-    if (result === undefined) return;
+/** The item gets the error in its own turn, after the earlier writes have been reported. */
+function failWrite({ host }: Session, { item, save }: Write, error: KonvergeError): void {
+  save?.onSaved();
+  const fail = (): Promise<never> => Promise.reject(error);
+  item.sent = { replay: { host, run: fail, upload: fail }, hasSucceeded: false, isLast: true };
+}
+
+interface Answer {
+  /** For each write, the results of its commands that have run. */
+  readonly results: readonly (readonly CommandResult[])[];
+  readonly probed: ReadonlyMap<Script, CommandResult | undefined>;
+  readonly probeError?: KonvergeError | undefined;
+}
+
+function storeResults(session: Session, writes: readonly Write[], { results, probed, probeError }: Answer): void {
+  for (const [i, { item, commands, save, states }] of writes.entries()) {
+    const remaining = [...(results[i] ?? [])];
+    if (remaining.length === 0) return;
 
     save?.onSaved();
     for (const [checked, state] of states) checked.state = state;
-    const run: Session['run'] = async ([, ...probes], options) => {
-      for (const line of result.stderr.toString().match(/.+/g) ?? []) options?.onLine?.(redact(line), 'stderr');
-      options?.onFirstResult?.(result);
+    const run: Session['run'] = async (scripts, options) => {
+      const result = remaining.shift();
+      // The batch has ended within this apply.
+      if (result === undefined) return session.run(scripts, options);
+
+      replayOutput(result, options);
       if (probeError !== undefined) throw probeError;
 
+      const probes = scripts.slice(1);
       const stored = probes.flatMap((probe) => probed.get(probe) ?? []);
       return [result, ...(stored.length === probes.length ? stored : await session.run(probes, { repeatable: true }))];
     };
-    const replay = { host: session.host, run, upload: session.upload.bind(session) };
-    item.sent = { replay, hasSucceeded: result.code === 0, isLast: i === results.length - 1 };
+    item.sent = {
+      replay: { host: session.host, run, upload: session.upload.bind(session) },
+      hasSucceeded: remaining.length === commands.length && remaining.every(({ code }) => code === 0),
+      isLast: (results[i + 1] ?? []).length === 0,
+    };
   }
+}
+
+function replayOutput(result: CommandResult, options: RunOptions | undefined): void {
+  for (const stream of ['stdout', 'stderr'] as const) {
+    const lines = splitLines((line) => options?.onLine?.(redact(line), stream));
+    lines.feed(result[stream]);
+    lines.flush();
+  }
+  options?.onFirstResult?.(result);
 }
 
 /** Lists the items after this one whose writes have succeeded in the same batch. */

@@ -61,10 +61,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
     path: target,
     redirects: true,
     // The removal of a tree may take any time.
-    describe: (state) =>
-      state.type === 'directory'
-        ? undefined
-        : { isAsProbed: hasState(target, state), command: { script: applyScript(target, recursive) } },
+    describe: (state) => (state.type === 'directory' ? undefined : { isAsProbed: hasState(target, state) }),
   });
 }
 

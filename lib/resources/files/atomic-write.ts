@@ -82,10 +82,6 @@ export async function atomicWrite(host: Writer, path: string, desired: WriteRequ
   await write(host, path, desired, replacement(desired));
 }
 
-/** Returns the script that `atomicWrite` runs. It reads the content from stdin. */
-export const atomicWriteScript = (path: string, desired: WriteRequest): Script =>
-  buildWrite(path, desired, replacement(desired)).script;
-
 const replacement = (ownership: EffectiveOwnership): WriteStrategy => ({
   createTemp: sh`(set -C; cat >"$t") || exit 71`,
   ownership,
@@ -100,10 +96,6 @@ const replacement = (ownership: EffectiveOwnership): WriteStrategy => ({
 export async function atomicRewrite(host: Writer, path: string, desired: RewriteRequest): Promise<void> {
   await write(host, path, desired, rewriting(desired));
 }
-
-/** Returns the script that `atomicRewrite` runs. It reads the content from stdin. */
-export const atomicRewriteScript = (path: string, desired: RewriteRequest): Script =>
-  buildWrite(path, desired, rewriting(desired)).script;
 
 function rewriting({ before, mode }: RewriteRequest): WriteStrategy {
   const checksumLine = `${hash('sha256', before)}  -`;
@@ -132,8 +124,7 @@ export async function setOwnership(
   await runWithExitCodes(host, script, writeErrors(path), { what: `chown and chmod ${path}` });
 }
 
-/** Returns the script that `setOwnership` runs. */
-export function setOwnershipScript(path: string, { backup, ...desired }: NewOwnership, current?: PathState): Script {
+function setOwnershipScript(path: string, { backup, ...desired }: NewOwnership, current?: PathState): Script {
   const { mode, ...owners } = desired;
   const hasOwners = current?.type === 'file' && ownershipChanges(current, owners).length === 0;
   return sh`${defineSafePath()}

@@ -78,12 +78,11 @@ export function directory(path: string, options: OwnershipOptions = {}): Resourc
     path: target,
     describe(state, prior) {
       // A new owner or mode is set alone. It decides which links below are trusted, and which diffs are shown.
-      if (state.type === 'directory') return { isAsProbed: hasState(target, state) };
+      if (state.type === 'directory') return { isAsProbed: hasState(target, state), isAlone: true };
       if (state.type !== 'absent') return undefined;
 
       return {
         isAsProbed: hasState(target, state),
-        command: { script: applyScript(target, ownershipFor(state, prior)) },
         isConverged: hasOwnership(target, ownershipFor(state, prior)),
       };
     },

@@ -12,14 +12,7 @@ import { toWrite } from '../needs-root.ts';
 import { parseOrThrow } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
 import { hasPrivacy, hasState } from './as-probed.ts';
-import {
-  atomicRewrite,
-  atomicRewriteScript,
-  atomicWrite,
-  atomicWriteScript,
-  checkValidator,
-  type Validator,
-} from './atomic-write.ts';
+import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
 import { formatMode, hasOwnership } from './ownership.ts';
 import {
@@ -130,32 +123,25 @@ export function editResource(kind: string, path: string, name: string, part: Par
   return withBatchedWrite(resource, { path: target, describe: (state) => describeBatchedEdit(target, desired, state) });
 }
 
-/** The commands are those of `applyEdit`. */
 function describeBatchedEdit(path: string, desired: Edit, state: TextState): BatchedWrite<TextState> | undefined {
   if (state.type !== 'file' && state.type !== 'absent') return undefined;
 
   const { before, after: content } = editContent(state, desired);
   const isAsProbed = hasState(path, state.type === 'file' ? { ...state, sha256: hash('sha256', before) } : state);
   // An edit that is not idempotent fails after its write, so no other may follow it.
-  if (!editContent({ ...state, content }, desired).after.equals(content)) return { isAsProbed };
+  if (!editContent({ ...state, content }, desired).after.equals(content)) return { isAsProbed, isAlone: true };
 
   const { mode, create } = desired;
   if (state.type === 'file') {
     return {
       isAsProbed,
       isAsPrivate: hasPrivacy(path, state),
-      command: { script: atomicRewriteScript(path, { content, before, mode }), stdin: content },
       isConverged: mode === undefined ? undefined : hasOwnership(path, { mode }),
       after: { ...state, content, mode: mode ?? state.mode },
     };
   }
 
-  if (create === undefined) return { isAsProbed };
-  return {
-    isAsProbed,
-    command: { script: atomicWriteScript(path, { ...newFileOwners, content, mode: create }), stdin: content },
-    isConverged: hasOwnership(path, { mode: create }),
-  };
+  return { isAsProbed, isConverged: create === undefined ? undefined : hasOwnership(path, { mode: create }) };
 }
 
 const newFileOwners = { owner: 'root', group: 'root' };

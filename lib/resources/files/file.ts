@@ -18,13 +18,11 @@ import { withAccessNotes } from './access-notes.ts';
 import { hasPrivacy, hasState } from './as-probed.ts';
 import {
   atomicWrite,
-  atomicWriteScript,
   type Content,
   checkContent,
   checkValidator,
   contentToBuffer,
   setOwnership,
-  setOwnershipScript,
   type Validator,
 } from './atomic-write.ts';
 import { withClaims } from './claims.ts';
@@ -208,17 +206,11 @@ function allowBatching(
     describe(state, prior) {
       if (state.type !== 'absent' && state.type !== 'file') return undefined;
 
-      const desired = ownershipFor(state, prior);
-      const checks = {
+      return {
         isAsProbed: hasState(target, state),
-        isConverged: hasOwnership(target, desired),
+        isAsPrivate: keepsContent(state) ? undefined : shown && hasPrivacy(target, state),
+        isConverged: hasOwnership(target, ownershipFor(state, prior)),
       };
-      const ownership = { ...desired, backup: options.backup };
-      if (keepsContent(state)) return { ...checks, command: { script: setOwnershipScript(target, ownership, state) } };
-
-      const script = atomicWriteScript(target, { ...options, ...desired, content });
-      const isAsPrivate = shown && hasPrivacy(target, state);
-      return { ...checks, isAsPrivate, command: { script, stdin: contentToBuffer(content) } };
     },
   });
 }

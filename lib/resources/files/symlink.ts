@@ -59,10 +59,7 @@ export function symlink(path: string, target: string): Resource<PathState> {
     path: linkPath,
     redirects: true,
     // The copy of a file may take any time.
-    describe: (state) =>
-      state.type === 'file'
-        ? undefined
-        : { isAsProbed: hasState(linkPath, state), command: { script: applyScript(linkPath, target, sh``) } },
+    describe: (state) => (state.type === 'file' ? undefined : { isAsProbed: hasState(linkPath, state) }),
   });
 }
 

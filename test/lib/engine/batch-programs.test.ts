@@ -32,7 +32,6 @@ const stub = (dir: string, id: string, apply = inTwoCommands) =>
 const middles: Record<string, [Apply, number]> = {
   succeeds: [inTwoCommands, 2],
   fails: [(host) => host.run(sh`echo refused >&2; exit 3`, { what: 'fail' }), 2],
-  'does not converge': [(host) => host.run(sh`exit 0`, { what: 'do nothing' }), 2],
   'handles an exit code': [
     async (host, create) => {
       const { code, stdout } = await host.run(sh`echo why; exit 3`, { what: 'try', okCodes: [0, 3] });
@@ -57,26 +56,22 @@ const middles: Record<string, [Apply, number]> = {
   'must run only once': [(host, create) => host.run(create, { what: 'create', runsOnce: true }), 5],
 };
 
-test.each(Object.entries(middles))(
-  'a resource that %s has the result of single writes',
-  async (name, [apply, trips]) => {
-    const observe = async (session: typeof local) => {
-      const dir = await tempDir();
-      const before = local.trips;
-      const log = await ensure(session, [stub(dir, 'a'), stub(dir, 'b', apply), stub(dir, 'c'), stub(dir, 'd')]);
-      return { log, tree: listTree(dir), trips: local.trips - before };
-    };
-    const [batched, single] = [await observe(local), await observe(withSequence(undefined))];
+async function observe(session: typeof local, apply: Apply) {
+  const dir = await tempDir();
+  const before = local.trips;
+  const log = await ensure(session, [stub(dir, 'a'), stub(dir, 'b', apply), stub(dir, 'c'), stub(dir, 'd')]);
+  return { log, tree: listTree(dir), trips: local.trips - before };
+}
 
-    if (name === 'does not converge') {
-      // Without `isConverged`, the later writes have run, and are reported before the error.
-      expect(batched.log.at(-1)).toEqual(single.log.at(-1));
-      expect(batched.log.filter(({ status }) => status === 'changed').map(({ id }) => id)).toEqual(['a', 'c', 'd']);
-    } else {
-      expect(batched).toEqual({ ...single, trips });
-    }
-  },
-);
+test.each(Object.entries(middles))('a resource that %s has the result of single writes', async (_, [apply, trips]) => {
+  expect(await observe(local, apply)).toEqual({ ...(await observe(withSequence(undefined), apply)), trips });
+});
+
+test('without isConverged, the writes after one that had no effect are reported before its error', async () => {
+  const { log } = await observe(local, (host) => host.run(sh`exit 0`));
+  expect(log.filter(({ status }) => status === 'changed').map(({ id }) => id)).toEqual(['a', 'c', 'd']);
+  expect(log.at(-1)).toMatchObject({ code: 'DidNotConverge', place: { resource: 'stub b' } });
+});
 
 test('a file and a program do not share a batch', async () => {
   const dir = await tempDir();

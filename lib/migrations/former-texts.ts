@@ -36,6 +36,7 @@ const frozen =
 /** Each list starts from the result of the one before it, and the first from today's text. */
 const rewrites: Readonly<Record<FormerRelease, readonly (readonly [pattern: RegExp, restore: Restore])[]>> = {
   '0.22': [
+    [/\*\) is_hidden\(\) \{\n[^]*?; then printf unreadable; fi; /g, () => '*) '],
     // All functions between those of safe-path.sh and the variables of inspect-path.sh.
     [
       /(?<=^make_dir\(\) .*\n)(?:\w+\(\) \{\n(?:(?: .*)?\n)*\}\n+)*?inspect_path\(\) \{\n[^]*? max_diff_bytes=\d+/gm,

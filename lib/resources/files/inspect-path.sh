@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints the state of the path `$p`. `pathScript` in path-script.ts describes the output.
 #
-# The caller defines the functions of safe-path.sh and parents.sh, and these:
+# The caller defines the functions of safe-path.sh, parents.sh and hidden-path.sh, and these:
 #   report_untrusted   Prints `$untrusted`, and exits.
 #   stat_format        A variable with the format for stat.
 #   max_diff_bytes     A variable with the size of the largest file whose content is printed.
@@ -52,14 +52,6 @@ inspect_path() {
 report_missing() {
   if is_hidden "$1"; then echo unreadable; else echo absent; fi
   exit
-}
-
-# is_hidden PATH
-# Succeeds if a path that was not found is below a directory that the user cannot enter.
-is_hidden() {
-  local above="$1"
-  while [ "$above" ] && [ ! -e "$above" ]; do above=${above%/*}; done
-  [ -d "$above" ] && [ ! -x "$above" ]
 }
 
 # print_checksum EXPECTED

@@ -58,6 +58,7 @@ export const pathScript: (query: PathQuery) => Script = memoize(
 
 const defineInspectFunctions = shellFile(new URL('./inspect-path.sh', import.meta.url));
 export const defineParents: () => Script = shellFile(new URL('./parents.sh', import.meta.url));
+export const defineIsHidden: () => Script = shellFile(new URL('./hidden-path.sh', import.meta.url));
 const defineTableFunctions = shellFile(new URL('./path-tables.sh', import.meta.url));
 
 /** Defines the functions of inspect-path.sh, and what they need. */
@@ -65,6 +66,7 @@ const defineInspect = (): Script =>
   lines(
     defineSafePath(),
     defineParents(),
+    defineIsHidden(),
     defineInspectFunctions(),
     sh`report_untrusted() ${reportUntrusted}`,
     sh`nl=${'\n'} stat_format=${statFormat} max_diff_bytes=${maxDiffBytes}`,

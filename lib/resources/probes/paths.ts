@@ -4,6 +4,7 @@ import { checkHostData } from '../../core/host-data.ts';
 import { type Secret, secret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
+import { defineIsHidden } from '../files/path-script.ts';
 import { absolutePath, baseName } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted, throwIfUntrusted } from '../files/safe-path.ts';
 import { withQuery } from '../query.ts';
@@ -48,7 +49,7 @@ if /usr/bin/find . -maxdepth 0 -printf '' 2>/dev/null; then /usr/bin/find ${star
 else find ${start} ${depths} -exec sh -c ${printWithStat.text} ${start} {} +; fi`;
 
 function parseInfos(out: Buffer, root: string): readonly PathInfo[] {
-  throwIfUntrusted(out);
+  throwIfUnknown(out, root);
   const fields = out.toString().split('\0');
   return Array.from({ length: Math.floor(fields.length / fieldCount) }, (_, i) => {
     const [name, type = '', mode = '', owner = '', group = '', uid, gid, size, time, target] = fields.slice(
@@ -71,9 +72,19 @@ function parseInfos(out: Buffer, root: string): readonly PathInfo[] {
 }
 
 /** Runs a function of `defineSafePath`. A missing path ends the probe without output. */
-const orEnd = (call: Script): Script => sh`${defineSafePath()}
+const orEnd = (path: string, call: Script): Script => sh`${defineSafePath()}
 ${call} 2>/dev/null
-case $? in 0) ;; 67) ${reportUntrusted} ;; *) exit 0 ;; esac`;
+case $? in 0) ;; 67) ${reportUntrusted} ;; *) ${defineIsHidden()}
+if is_hidden ${path}; then printf unreadable; fi; exit 0 ;; esac`;
+
+/** @throws Refused or ProbeFailed if `orEnd` could not tell whether the path exists */
+function throwIfUnknown(out: Buffer, path: string): void {
+  throwIfUntrusted(out);
+  if (!out.equals(Buffer.from('unreadable'))) return;
+  throw probeFailed(`cannot read ${path}, because the login user may not enter its directory`, {
+    fix: 'give that user access, or let konverge become root',
+  });
+}
 
 /** Reads the type, mode, owner, size and time of a path, or undefined if it is missing. `follow` resolves a symlink. */
 export function stat(
@@ -82,8 +93,8 @@ export function stat(
 ): Probe<PathInfo | undefined> {
   const target = absolutePath('stat', path);
   const enter = follow
-    ? orEnd(sh`enter_parent ${target}`)
-    : orEnd(sh`entry=${baseName(target)}; enter_dir ${target.slice(0, target.lastIndexOf('/'))}`);
+    ? orEnd(target, sh`enter_parent ${target}`)
+    : orEnd(target, sh`entry=${baseName(target)}; enter_dir ${target.slice(0, target.lastIndexOf('/'))}`);
   const script = sh`${enter}
 [ -e "./$entry" ] || [ -h "./$entry" ] || exit 0
 ${printInfos(sh`"./$entry"`, ['-maxdepth', 0])}`;
@@ -107,7 +118,7 @@ export function find(directory: string, { name = '*', type, depth = 1 }: FindOpt
     throw badInput(`find ${path}: depth is ${depth}`, { fix: 'use a positive whole number, or Infinity' });
   }
   const matches = typeof name === 'string' ? globMatcher(name, '!^') : (text: string) => text.search(name) !== -1;
-  const script = sh`${orEnd(sh`enter_dir ${path}`)}
+  const script = sh`${orEnd(path, sh`enter_dir ${path}`)}
 ${printInfos(sh`.`, ['-mindepth', 1, ...(Number.isFinite(depth) ? ['-maxdepth', depth] : [])])}`;
   const parse = (out: Buffer): readonly PathInfo[] =>
     parseInfos(out, path)
@@ -119,13 +130,13 @@ ${printInfos(sh`.`, ['-mindepth', 1, ...(Number.isFinite(depth) ? ['-maxdepth', 
 /** Reads a file as UTF-8, or undefined if it is missing. It follows symlinks that only root controls. */
 export function fileContent(path: string): Probe<string | undefined> {
   const target = absolutePath('fileContent', path);
-  const script = sh`${orEnd(sh`enter_parent ${target}`)}
+  const script = sh`${orEnd(target, sh`enter_parent ${target}`)}
 [ -e "./$entry" ] || exit 0
 open_file "$entry" 2>/dev/null
 case $? in 0) ;; 67) ${reportUntrusted} ;; *) printf other; exit ;; esac
 printf 'file\n'; cat "$file"`;
   const parse = (out: Buffer): string | undefined => {
-    throwIfUntrusted(out);
+    throwIfUnknown(out, target);
     if (out.length === 0) return undefined;
     if (out.toString('latin1', 0, 5) === 'file\n') return out.toString('utf8', 5);
     throw probeFailed(`${target} is not a regular file`, { fix: 'check its type with stat() first' });

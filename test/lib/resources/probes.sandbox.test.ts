@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
 import { redact, reveal, secret } from '../../../lib/core/secret.ts';
+import type { Probe } from '../../../lib/resources/contract.ts';
 import { fileContent, find, secretFileContent, stat } from '../../../lib/resources/probes/paths.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { shells } from '../../support/resource-harness.ts';
@@ -43,6 +44,21 @@ it.each(shells)('reads paths under %s', async (shell) => {
   await expect(host.read(fileContent('/srv/pipe'))).rejects.toMatchObject({ code: 'ProbeFailed' });
   expect(reveal((await host.read(secretFileContent('/srv/a.conf'))) ?? secret(''))).toBe('private é');
   expect(redact('private é')).not.toContain('private');
+});
+
+it.each(shells)('does not call a path missing if the user cannot look, under %s', async (shell) => {
+  const host = await machine(shell);
+  await host.sh(sh`chmod 755 /srv; mkdir -m 700 /srv/private; mkdir /srv/private/d; : >/srv/private/a`);
+  const read = (probe: Probe<unknown>) =>
+    host.read({
+      ...probe,
+      script: sh`setpriv --reuid daemon --regid daemon --clear-groups sh -c ${probe.script.text}`,
+    });
+
+  const hidden = [stat('/srv/private/a'), fileContent('/srv/private/a'), find('/srv/private'), find('/srv/private/d')];
+  for (const probe of hidden) await expect(read(probe)).rejects.toThrow('may not enter its directory');
+  expect(await read(stat('/srv/private'))).toMatchObject({ type: 'directory' });
+  expect(await read(stat('/srv/none/a'))).toBeUndefined();
 });
 
 it.each([() => stat('x'), () => fileContent('/a/../b'), () => find('/srv', { depth: 0 })])(

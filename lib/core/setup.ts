@@ -1,7 +1,7 @@
 // Process-wide setup. This module must be imported before any zod schema is created.
 
 // A project that links to a clone compiles these sources with its own `lib`, which may be older.
-/// <reference lib="es2025" />
+/// <reference lib="es2026" />
 
 import { writeSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

@@ -46,8 +46,8 @@ ${code}
 const compilerOptions = {
   strict: true,
   module: 'nodenext',
-  target: 'es2024',
-  lib: ['es2024', 'esnext.disposable'],
+  target: 'es2025',
+  lib: ['es2026', 'esnext.disposable', 'esnext.temporal'],
   types: ['node'],
   allowImportingTsExtensions: true,
   noEmit: true,

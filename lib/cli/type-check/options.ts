@@ -38,6 +38,9 @@ const fixedOptions = {
   types: [],
 };
 
+/** The language of the oldest Node on which konverge runs. */
+const nodeLibs = ['es2026', 'esnext.disposable', 'esnext.temporal'];
+
 /** Returns options with absolute paths, for a configuration in any folder. */
 export function buildOptions(config: Tsconfig): Readonly<Record<string, unknown>> {
   const { folder, options } = config;
@@ -48,7 +51,7 @@ export function buildOptions(config: Tsconfig): Readonly<Record<string, unknown>
     // Whatever the project compiles its other code to, a playbook runs as an ES module on Node.
     module: options.module?.startsWith('node') === true ? options.module : 'preserve',
     customConditions: [...(options.customConditions ?? []), 'node'],
-    lib: options.lib && [...options.lib, 'es2023', 'esnext.disposable'],
+    lib: options.lib && [...options.lib, ...nodeLibs],
     paths: buildPaths(config),
     rootDirs: options.rootDirs?.map((path) => resolve(folder, path)),
     typeRoots: options.typeRoots?.map((path) => resolve(folder, path)),

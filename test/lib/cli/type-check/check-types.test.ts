@@ -1,8 +1,11 @@
-import { mkdirSync, readdirSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { spawnSync } from 'node:child_process';
+import { mkdirSync, readdirSync, readFileSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { expect, test, vi } from 'vitest';
 import { checkTypes } from '../../../../lib/cli/type-check/index.ts';
+import { runCompiler } from '../../../../lib/cli/type-check/tsc.ts';
+import { root } from '../../../architecture/imports.ts';
 import { tempDir } from '../../../support/resource-harness.ts';
 
 // The real compiler, on files that import nothing, so that each check is quick.
@@ -43,6 +46,29 @@ const portError = "role.ts:1:14 Type 'string' is not assignable to type 'number'
 test('reports an error in an imported file, but not in one that the run does not load', async () => {
   const { check } = await createProject({ 'site.ts': "import './role.ts';", 'role.ts': wrong, 'other.ts': wrong });
   expect(await check()).toEqual([portError]);
+});
+
+const newFeatures = `new Set(['a']).difference(new Set());
+new Map<string, number>().getOrInsert('a', 1);
+Temporal.Now.instant();
+RegExp.escape('a');
+[1].values().toArray();
+new Uint8Array(1).toHex();
+Error.isError(await Promise.try(() => Array.fromAsync([1])));
+await using stack = new AsyncDisposableStack();
+export {};
+`;
+
+test("accepts the language of Node, whatever the project's lib", async () => {
+  const { folder, check } = await createProject({ 'site.ts': newFeatures });
+  expect(await check()).toEqual([]);
+  expect(spawnSync(process.execPath, ['site.ts'], { cwd: folder, encoding: 'utf8' })).toMatchObject({ status: 0 });
+});
+
+test.each(['plain', 'cluster'])('tsc accepts the language of Node in the %s starter', async (starter) => {
+  const tsconfig = readFileSync(join(root, 'starter', starter, 'tsconfig.json'), 'utf8');
+  const { folder } = await createProject({ 'tsconfig.json': tsconfig, 'site.ts': newFeatures });
+  expect(await runCompiler([], folder)).toBe('');
 });
 
 test('checks a playbook that tsconfig.json leaves out, with the declarations that it includes', async () => {

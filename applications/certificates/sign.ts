@@ -32,8 +32,7 @@ export async function createAuthority(name: string): Promise<CertificateAuthorit
     new x509.BasicConstraintsExtension(true, 0, true),
     new x509.KeyUsagesExtension(keyCertSign | cRLSign, true),
   ]);
-  // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- a linked project may have @types/node 20
-  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()) };
+  return { certificate, key: secret(privateKey.export({ type: 'pkcs8', format: 'pem' })) };
 }
 
 /** Returns the certificate for a host's public key, in PEM format. */

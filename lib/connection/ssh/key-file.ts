@@ -88,8 +88,7 @@ function convertPkcs8(text: Buffer, passphrase: string | undefined): string | Er
   try {
     const key = createPrivateKey({ key: text, passphrase: passphrase ?? '' });
     if (key.asymmetricKeyType === 'ed25519') return toOpenSshFormat(key);
-    // oxlint-disable-next-line typescript/no-unnecessary-type-conversion -- a linked project may have @types/node 20
-    return key.export({ format: 'pem', type: key.asymmetricKeyType === 'ec' ? 'sec1' : 'pkcs1' }).toString();
+    return key.export({ format: 'pem', type: key.asymmetricKeyType === 'ec' ? 'sec1' : 'pkcs1' });
   } catch (cause) {
     return new Error('invalid PKCS#8 key', { cause });
   }

@@ -50,7 +50,7 @@ export const importCommand =
     if (values.help === true) return print(importHelp);
     const fix = 'run, for example, npx konverge import-kubespray inventory/mycluster --into inventory/prod';
     const dir = singleArgument(positionals, 'missing argument DIR', fix);
-    const project = await importInventory(findInventory(undefined, program));
+    const project = await importInventory(findInventory(undefined, program), program);
     const inventory = readKubesprayInventory(dir, { required: Object.keys(project.groups), optional });
     const translations = translateInventory(inventory, project.vars.schema, readFallbacks());
     print(formatImportReport(inventory, translations));
@@ -59,7 +59,7 @@ export const importCommand =
     const schemaFile = join(packageRoot, 'group_vars/schema.json');
     const groups = [...Object.keys(project.groups), ...optional];
     writeInventory({ folder, schemaFile, groups }, inventory, translations);
-    return validateOutput(join(folder, 'hosts.ts'));
+    return validateOutput(join(folder, 'hosts.ts'), program);
   };
 
 /** Reads the values that a new project starts with. */
@@ -71,12 +71,12 @@ function readFallbacks(): Fallbacks {
 }
 
 /** Loads the generated inventory to validate it. @throws BadInput listing its problems */
-async function validateOutput(file: string): Promise<number> {
+async function validateOutput(file: string, program: string): Promise<number> {
   const displayPath = relative(process.cwd(), file);
   const next = `npx konverge site --inventory ${quote(displayPath)}`;
   const lock = formatLockCommand({ inventory: displayPath });
   try {
-    const { notes } = await loadInventory(await importInventory(file), { file, offline: true });
+    const { notes } = await loadInventory(await importInventory(file, program), { file, offline: true });
     return print(
       [
         '',

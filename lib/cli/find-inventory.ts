@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { badInput, errorMessage, KonvergeError } from '../core/errors.ts';
-import { isObject } from '../core/objects.ts';
+import { getAtPath, isObject } from '../core/objects.ts';
 import type { InventoryDefinition } from '../inventory/index.ts';
 import { explainImportError } from './import-errors.ts';
 import { importTypeScript } from './import-typescript.ts';
@@ -34,9 +34,14 @@ export function findInventoryModule(inventoryFlag: string | undefined, playbookF
 /** Whether the inventory file is a module. Any other file is treated as an Ansible inventory. */
 export const isModule = (file: string): boolean => /\.[cm]?[jt]s$/.test(file);
 
+const needsCompiler = (error: unknown): boolean => getAtPath(error, ['code']) === 'ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX';
+
 /** Imports the file's `inventory` export. @throws BadInput */
-export async function importInventory<G extends string, V>(file: string): Promise<InventoryDefinition<G, V>> {
-  const module: unknown = await importTypeScript(file).catch((error: unknown) => {
+export async function importInventory<G extends string, V>(
+  file: string,
+  program: string,
+): Promise<InventoryDefinition<G, V>> {
+  const module: unknown = await importTypeScript(file, program).catch((error: unknown) => {
     // An error from a file that the inventory reads already names its cause.
     if (error instanceof KonvergeError) throw error;
     const explained = explainImportError(error);
@@ -48,7 +53,9 @@ export async function importInventory<G extends string, V>(file: string): Promis
     const isCommonJs = /top-level await/i.test(reason);
     const fix = isCommonJs
       ? `add "type": "module" to ${join(dirname(file), 'package.json')}; if other code there needs CommonJS, move the project to a folder of its own`
-      : 'correct the file; --verbose shows the line';
+      : needsCompiler(error)
+        ? 'start the playbook with npx konverge or npx tsx, because plain node only removes types'
+        : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });
   return requireDefinition(isObject(module) && 'inventory' in module && module.inventory, file);

@@ -73,7 +73,7 @@ export async function loadCliInventoryQuietly<G extends string, V>(
   const file = inventoryModuleOf(flags, program);
   const project =
     flags.given === undefined
-      ? await importInventory<G, V>(file)
+      ? await importInventory<G, V>(file, program)
       : requireDefinition<G, V>(flags.given.definition, file);
   const definition = isModule(path) ? project : detectAnsibleInventory(path, project, optional, flags.conventions);
   const overrides = await readOverrides(flags, definition.source);

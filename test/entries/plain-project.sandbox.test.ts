@@ -84,3 +84,18 @@ test('a wrong import in hosts.ts gives the same fix', async () => {
   const { code, stderr } = await konverge('site', '--list-hosts');
   expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining("import it from 'konverge/cluster'") });
 }, 60_000);
+
+test('konverge compiles an inventory with an enum, and plain node says how to start it', async () => {
+  const site = `import { main, play, playbook, tasks } from 'konverge';
+await main(import.meta, playbook('deploy', ({ all }) => [play('Test', all, [tasks('nothing', async () => {})])]));`;
+  writeFileSync(join(folder, 'playbooks/deploy.ts'), site);
+  writeFileSync(join(folder, 'hosts.ts'), `${inventory}\nexport enum Stage { Test }`);
+  onTestFinished(() => writeFileSync(join(folder, 'hosts.ts'), inventory));
+
+  expect(await konverge('deploy', '--list-hosts')).toMatchObject({ code: 0, stdout: 'web1\n' });
+  const { code, stderr } = await runIn(folder, process.execPath, ['playbooks/deploy.ts', '--list-hosts']);
+  expect({ code, stderr }).toEqual({
+    code: 3,
+    stderr: expect.stringContaining('start the playbook with npx konverge'),
+  });
+}, 60_000);

@@ -10,7 +10,7 @@ test.each([
   ['other = 1', /does not export an inventory$/, 'export const inventory'],
 ])('an inventory module with %s is refused with what it lacks', async (text, message, fix) => {
   const folder = createRepository({ 'hosts.mjs': `export const ${text};` });
-  await expect(importInventory(join(folder, 'hosts.mjs'))).rejects.toMatchObject({
+  await expect(importInventory(join(folder, 'hosts.mjs'), 'site.ts')).rejects.toMatchObject({
     message: expect.stringMatching(message),
     details: { fix: expect.stringContaining(fix) },
   });

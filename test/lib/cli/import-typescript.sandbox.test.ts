@@ -22,13 +22,13 @@ export const inventory = defineInventory({ vars: groupVars('group_vars', z.stric
 });`,
 };
 
-async function runWithPlainNode(otherFiles = {}) {
+async function runWithPlainNode(otherFiles = {}, args = ['program.cjs']) {
   const cwd = await tempDir();
   for (const folder of ['group_vars', 'node_modules']) mkdirSync(join(cwd, folder));
   symlinkSync(root, join(cwd, 'node_modules/konverge'));
   for (const [name, text] of Object.entries({ ...files, ...otherFiles })) writeFileSync(join(cwd, name), text);
   const env = { ...process.env, NODE_OPTIONS: '' };
-  return execFileSync(process.execPath, ['program.cjs'], { cwd, env, encoding: 'utf8' });
+  return execFileSync(process.execPath, args, { cwd, env, encoding: 'utf8' });
 }
 
 const maskedNotes = '•••••\n'.repeat(3);
@@ -60,16 +60,25 @@ test('the inventory may be in a package without a type, which tsx would take for
   expect(await runWithPlainNode({ 'package.json': '{}' })).toBe(maskedNotes);
 });
 
+test('a playbook in JavaScript may have an inventory with an enum', async () => {
+  const site = `import { main, play, playbook, tasks } from 'konverge';
+await main(import.meta, playbook('site', ({ all }) => [play('Test', all, [tasks('nothing', async () => {})])]));`;
+  const password = "enum Unused {} export const password = 'hunter2-hunter2';";
+  expect(await runWithPlainNode({ 'site.js': site, 'password.ts': password }, ['site.js', '--list-hosts'])).toBe(
+    'here\n',
+  );
+});
+
 test('an import that is missing for tsx too is named', async () => {
   const output = await runWithPlainNode({ 'password.ts': "export { password } from './missing.ts';" });
   expect(output).toMatch(/hosts\.ts cannot be loaded: .*missing\.ts does not exist/);
 });
 
-test('the inventory shares a JavaScript module with the program, also if tsx compiles it', async () => {
+test.each(['shared.js', 'shared.ts'])('the inventory shares the module %s with the program', async (name) => {
   const output = await runWithPlainNode({
-    'shared.js': "console.log('evaluated');",
-    'password.ts': "import './shared.js'; enum Unused {} export const password = 'hunter2-hunter2';",
-    'program.cjs': `import('./shared.js').then(() => { ${files['program.cjs']} });`,
+    [name]: "console.log('evaluated');",
+    'password.ts': `import './${name}'; enum Unused {} export const password = 'hunter2-hunter2';`,
+    'program.cjs': `import('./${name}').then(() => { ${files['program.cjs']} });`,
   });
   expect(output).toBe(`evaluated\n${maskedNotes}`);
 });

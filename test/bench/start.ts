@@ -26,18 +26,26 @@ const { values } = parseArgs({
     forms: { type: 'boolean', default: false },
     hosts: { type: 'string', default: 'en10,en11,en12,en13,en14' },
     tsc: { type: 'boolean', default: false },
+    starts: { type: 'boolean', default: false },
   },
 });
 const { against } = values;
 if (against === undefined)
   throw new Error(
-    'usage: npm run bench:start -- --against REF [--times N] [--entries N,N] [--ansible] [--tsc] [--changes] [--forms [--hosts NAME,NAME]]',
+    'usage: npm run bench:start -- --against REF [--times N] [--entries N,N] [--ansible] [--tsc] [--starts] [--changes] [--forms [--hosts NAME,NAME]]',
   );
 const times = Number(values.times);
 const labHosts = z.array(z.enum(containerNames)).parse(values.hosts.split(','));
 
 const printPairs = (title: string, unit: string, pairs: readonly Pair<number>[], other = against): void =>
   printRatio(title, unit, pairs, other);
+
+/** GNU time includes the CPU time of child processes, and reports the memory of the largest one. */
+async function measureUsage(project: string, ...command: readonly string[]): Promise<Usage> {
+  await run(project, 'time', '-o', 'usage', '-f', '%U %S %M', ...command);
+  const [user, system, kilobytes] = readFileSync(join(project, 'usage'), 'utf8').split(' ');
+  return { cpu: (Number(user) + Number(system)) * 1000, memory: Number(kilobytes) / 1024 };
+}
 
 /** Returns HEAD's median time. */
 async function compareOnFiveHosts({ ours, theirs }: Pair<Installed>, hosts: Pair<readonly Sshd[]>): Promise<number> {
@@ -65,6 +73,28 @@ async function compareAfterEdit({ ours, theirs }: Pair<Installed>, hosts: Pair<r
   printPairs('time after an edit', 's', pairs);
 }
 
+const starts = [
+  'npx konverge site',
+  'npx tsx playbooks/site.ts',
+  'node_modules/.bin/konverge site',
+  'node playbooks/site.ts',
+  'node_modules/.bin/konverge --help',
+];
+
+async function compareStarts({ ours, theirs }: Pair<Installed>, hosts: Pair<readonly Sshd[]>): Promise<void> {
+  // These write the inventories, and fail if there is anything to change.
+  await ours.playbook(hosts.ours);
+  await theirs.playbook(hosts.theirs);
+  print(`CPU time of each way to start, on five unchanged hosts, median of ${times} runs`);
+  for (const command of starts) {
+    const [, ...pairs] = await repeat(times + 1, async () => ({
+      theirs: (await measureUsage(theirs.project, ...command.split(' '))).cpu / 1000,
+      ours: (await measureUsage(ours.project, ...command.split(' '))).cpu / 1000,
+    }));
+    printPairs(command.replace('node_modules/.bin/', ''), 's', pairs);
+  }
+}
+
 async function compareTsc({ ours, theirs }: Pair<Installed>): Promise<void> {
   const [ourTsc, theirTsc] = [await ours.prepareTsc(), await theirs.prepareTsc()];
   const [, ...pairs] = await repeat(times + 1, async () => ({
@@ -75,15 +105,12 @@ async function compareTsc({ ours, theirs }: Pair<Installed>): Promise<void> {
   printPairs('time', 's', pairs);
 }
 
-/** GNU time includes the compiler's CPU time, and reports the memory of the largest process. */
 async function prepareValidation(side: Installed): Promise<() => Promise<Usage>> {
   const project = side.createProject();
   await run(project, process.execPath, side.program, 'init', '.', '--plain');
-  return async () => {
+  return () => {
     appendFileSync(join(project, 'playbooks/site.ts'), '// edited\n');
-    await run(project, 'time', '-o', 'usage', '-f', '%U %S %M', process.execPath, side.program, 'site', '--validate');
-    const [user, system, kilobytes] = readFileSync(join(project, 'usage'), 'utf8').split(' ');
-    return { cpu: (Number(user) + Number(system)) * 1000, memory: Number(kilobytes) / 1024 };
+    return measureUsage(project, process.execPath, side.program, 'site', '--validate');
   };
 }
 
@@ -152,6 +179,7 @@ async function compareWithoutChanges(packages: Pair<Installed>): Promise<void> {
   const startHosts = () => repeat(5, () => startServer({ config: distributionSettings }));
   // Each revision has its own hosts, because the first run after an earlier release does extra work.
   const hosts = { ours: await startHosts(), theirs: await startHosts() };
+  if (values.starts) return compareStarts(packages, hosts);
   const ours = await compareOnFiveHosts(packages, hosts);
   await compareAfterEdit(packages, hosts);
   if (values.ansible) {

@@ -42,6 +42,8 @@ process.on('exit', () => {
 
 export interface Installed {
   readonly program: string;
+  /** The project in which `playbook` runs. */
+  readonly project: string;
   /** Creates an empty project that has installed the package. */
   createProject(): string;
   /** Runs the playbook with one inventory entry for each of `hosts`, which may repeat a server. */
@@ -75,7 +77,9 @@ export async function install(commit: string, { work, files }: InstallOptions): 
     return project;
   };
   const plain = createProject();
-  for (const name of ['playbooks', 'group_vars']) mkdirSync(join(plain, name));
+  for (const name of ['playbooks', 'group_vars', 'node_modules/.bin']) mkdirSync(join(plain, name));
+  symlinkSync(program, join(plain, 'node_modules/.bin/konverge'));
+  symlinkSync(join(root, 'node_modules/.bin/tsx'), join(plain, 'node_modules/.bin/tsx'));
   copyFileSync(join(konverge, 'starter/plain/tsconfig.json'), join(plain, 'tsconfig.json'));
   // As in a new project, the hosts record what is declared. Earlier releases reject the setting.
   if (existsSync(join(konverge, 'lib/engine/undeclared')))
@@ -84,6 +88,7 @@ export async function install(commit: string, { work, files }: InstallOptions): 
   writeFileSync(join(plain, 'playbooks/site.ts'), konvergePlaybook(files));
   return {
     program,
+    project: plain,
     createProject,
     async playbook(hosts, ...args) {
       writeFileSync(join(plain, 'hosts.json'), JSON.stringify(Object.fromEntries(hosts.map(toEntry))));

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { findPackageJSON } from 'node:module';
 import { dirname, join, parse } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 
@@ -34,14 +35,7 @@ const projectPlaybooks = new Map([
 const getField = (value: unknown, key: string): unknown =>
   typeof value === 'object' && value !== null ? Reflect.get(value, key) : undefined;
 
-/** Returns the first line of the `description` (for a `ReadCommand`, `about`) of the module or one of its exports. */
-async function loadSummary(file: string): Promise<string> {
-  const module: object = await import(pathToFileURL(file).href);
-  const texts = [module, ...Object.values(module)].map(
-    (value) => getField(value, 'description') ?? getField(value, 'about'),
-  );
-  return texts.find((text) => typeof text === 'string')?.split('\n')[0] ?? '';
-}
+const readJson = (path: string): unknown => JSON.parse(readFileSync(inPackage(path), 'utf8'));
 
 /** The built-in playbooks that need no cluster. */
 const generalPlaybooks: ReadonlySet<string> = new Set(['exec', 'facts', 'init', 'scaffold-role', 'secrets']);
@@ -52,13 +46,13 @@ function isProjectWithoutCluster(): boolean {
   return existsSync(file) && !/clusterVars|controlPlane|konverge\/cluster/.test(readFileSync(file, 'utf8'));
 }
 
-/** The project's own playbooks are listed without importing them. */
-async function formatUsage(): Promise<string> {
+/** Imports no playbook. The build writes the summaries of the built-in ones. */
+function formatUsage(): string {
   const isPlain = isProjectWithoutCluster();
   const described = new Map([...builtIn].filter(([name]) => !isPlain || generalPlaybooks.has(name)));
   const width = Math.max(...[...described.keys()].map((name) => name.length));
-  const lines: string[] = [];
-  for (const [name, file] of described) lines.push(`  ${name.padEnd(width)}  ${await loadSummary(file)}`);
+  const summaries = readJson('dist/summaries.json');
+  const lines = [...described.keys()].map((name) => `  ${name.padEnd(width)}  ${String(getField(summaries, name))}`);
 
   const others = [...builtIn.keys()].filter((name) => !described.has(name) && !projectPlaybooks.has(name));
   const otherLines = others.join(', ').match(/\S.{0,75}(?= |$)/g) ?? [];
@@ -83,21 +77,26 @@ async function formatUsage(): Promise<string> {
   ].join('\n');
 }
 
+async function registerTsx(): Promise<void> {
+  // First, so that tsx's own modules are cached too.
+  await import('./compile-cache.ts');
+  (await import('tsx/esm/api')).register();
+}
+
 /** Accepts a file name too, as in `ansible-playbook playbooks/site.yml`. */
 async function describeUnknownPlaybook(name: string): Promise<string> {
   // The package includes its sources, which tsx compiles.
+  await registerTsx();
   const { closest } = await import('../lib/core/suggest.ts');
   const suggestion = closest(parse(name).name, [...projectPlaybooks.keys(), ...builtIn.keys()]);
-  const rest =
-    suggestion === undefined ? `\n${await formatUsage()}` : `fix: did you mean npx konverge ${suggestion}?\n`;
+  const rest = suggestion === undefined ? `\n${formatUsage()}` : `fix: did you mean npx konverge ${suggestion}?\n`;
   return `unknown playbook '${name}'\n${rest}`;
 }
 
-/** Whether Node takes a file in `folder` for CommonJS, because the nearest package.json does not say otherwise. */
-function isCommonJs(folder: string): boolean {
-  const manifest = join(folder, 'package.json');
-  if (existsSync(manifest)) return !/"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8'));
-  return folder === dirname(folder) || isCommonJs(dirname(folder));
+/** Whether Node takes a playbook for CommonJS, because the nearest package.json does not say otherwise. */
+function isCommonJs(playbook: string): boolean {
+  const manifest = findPackageJSON(pathToFileURL(playbook));
+  return manifest === undefined || !/"type"\s*:\s*"module"/.test(readFileSync(manifest, 'utf8'));
 }
 
 const commonJsMessage = `is loaded as CommonJS, but a playbook must be an ES module
@@ -114,7 +113,7 @@ async function reportLoadError(error: unknown, playbook: string): Promise<void> 
     process.stderr.write(`${manifest} is not valid JSON\nfix: correct it; npm pkg get name shows the position\n`);
     return;
   }
-  if (isCommonJs(dirname(playbook))) {
+  if (isCommonJs(playbook)) {
     process.stderr.write(`${playbook} ${commonJsMessage}\n`);
     return;
   }
@@ -137,17 +136,17 @@ if (file !== undefined) {
   process.argv = [process.execPath, file, ...args];
   // A playbook that starts another one (`status --drift`) passes these on.
   process.execArgv.push('--import', import.meta.resolve('tsx'));
-}
-(await import('tsx/esm/api')).register();
-if (file !== undefined) {
+  await registerTsx();
   await import(pathToFileURL(file).href).catch((error: unknown) => reportLoadError(error, file));
 } else if (name === '--version' || name === '-V') {
-  const manifest: unknown = JSON.parse(readFileSync(inPackage('package.json'), 'utf8'));
-  process.stdout.write(`konverge ${String(getField(manifest, 'version'))}\n`);
+  process.stdout.write(`konverge ${String(getField(readJson('package.json'), 'version'))}\n`);
 } else if (['--help', '-h', 'help'].includes(name)) {
-  process.stdout.write(await formatUsage());
+  process.stdout.write(formatUsage());
 } else {
-  const misplaced = async (): Promise<string> => `expected a playbook name before '${name}'\n\n${await formatUsage()}`;
-  process.stderr.write(await (name.startsWith('-') ? misplaced() : describeUnknownPlaybook(name)));
+  process.stderr.write(
+    name.startsWith('-')
+      ? `expected a playbook name before '${name}'\n\n${formatUsage()}`
+      : await describeUnknownPlaybook(name),
+  );
   process.exitCode = 3;
 }

@@ -1,8 +1,8 @@
 // Explains a wrong import in a project's code, which Node reports with a stack trace of its own modules.
 
-import { existsSync, readdirSync } from 'node:fs';
-import { join, parse, relative, resolve } from 'node:path';
+import { join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { z } from 'zod';
 import { type Diagnostic, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { didYouMean } from '../core/suggest.ts';
@@ -63,15 +63,10 @@ function fixExport(module: string, name: string): string {
   return [didYouMean(name, exported), `${typeHint}${pages}`].filter(Boolean).join(' ');
 }
 
-/** Returns the exports of each entry point. They are read from its generated module, because importing all is slow. */
+const bundleSchema = z.object({ exports: z.record(z.string(), z.array(z.string())) });
+
+/** Returns the exports of each main entry point. They are read from the build's list, because importing all is slow. */
 function readEntryPoints(): ReadonlyMap<string, readonly string[]> {
-  const folder = join(packageFolder, 'entries/modules');
-  const files = existsSync(folder) ? readdirSync(folder) : [];
-  return new Map(
-    files.map((file) => {
-      const { name } = parse(file);
-      const names = readTextFile(join(folder, file)).text?.match(/(?<=^ {2})\w+(?=,$)/gm) ?? [];
-      return [name === 'konverge' ? name : `konverge/${name}`, names];
-    }),
-  );
+  const { text } = readTextFile(join(packageFolder, 'dist/bundle.json'));
+  return new Map(text === undefined ? [] : Object.entries(bundleSchema.parse(JSON.parse(text)).exports));
 }

@@ -1,24 +1,27 @@
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
 import { join, relative } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { fileURLToPath, pathToFileURL } from 'node:url';
+import { getCallSites } from 'node:util';
 
-const dist = fileURLToPath(new URL('../../dist/', import.meta.url));
-const built = join(dist, 'built.cjs');
-let map: SourceMap | undefined;
+const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
+const bundleFolder = join(packageRoot, 'dist/bundle');
+const maps = new Map<string, SourceMap>();
 
 /** Rewrites the positions in a V8 stack trace from the bundle to konverge's source files. */
 export function mapStackToSources(stack: string): string {
-  const [first = '', ...frames] = stack.split(`${built}:`);
-  return first + frames.map((text) => text.replace(/^(\d+):(\d+)/, toSourcePosition)).join('');
+  const folders = [pathToFileURL(bundleFolder).href, bundleFolder].map(RegExp.escape).join('|');
+  return stack.replaceAll(new RegExp(`(?:${folders})/([\\w-]+\\.js):(\\d+):(\\d+)`, 'g'), toSourcePosition);
 }
 
-function toSourcePosition(position: string, line: string, column: string): string {
-  map ??= new SourceMap(JSON.parse(readFileSync(`${built}.map`, 'utf8')));
-  const source = map.findEntry(Number(line) - 1, Number(column) - 1);
-  if (!('originalSource' in source)) return `${built}:${position}`;
-  return `${join(dist, source.originalSource)}:${source.originalLine + 1}:${source.originalColumn + 1}`;
+function toSourcePosition(position: string, file: string, line: string, column: string): string {
+  const source = maps.getOrInsertComputed(file, readMap).findEntry(Number(line) - 1, Number(column) - 1);
+  if (!('originalSource' in source)) return position;
+  return `${join(bundleFolder, source.originalSource)}:${source.originalLine + 1}:${source.originalColumn + 1}`;
 }
+
+const readMap = (file: string): SourceMap =>
+  new SourceMap(JSON.parse(readFileSync(join(bundleFolder, `${file}.map`), 'utf8')));
 
 /** Returns the first `file:line` of a stack trace that is not konverge's own, or else the first one. */
 export function findCallerLine(stack: string | undefined): string | undefined {
@@ -57,24 +60,18 @@ export function captureStack(fn: (...args: never) => unknown): { readonly stack?
   return holder;
 }
 
-const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
 const isOwnFile = (path: string): boolean =>
   ['lib/', 'kube/', 'applications/'].some((directory) => path.startsWith(packageRoot + directory));
 
-/** The bundle is one file, so only the `dir` of a built-in role tells where its source is. */
+/** The bundle mixes all folders, so only the `dir` of a built-in role tells where its source is. */
 export const isInApplications = (dir: string | undefined): boolean =>
   dir?.startsWith(`${packageRoot}applications/`) === true;
 
 const builtInDirectories = ['dist/', 'applications/', 'roles/', 'kube/', 'cluster/', 'commands/'];
 
-/** Whether a built-in role or command has called `fn`. It formats no stack trace, which would load source maps. */
-export function isCalledByBuiltIn(fn: (...args: never) => unknown): boolean {
-  // oxlint-disable-next-line typescript/unbound-method -- it is only put back
-  const { prepareStackTrace, stackTraceLimit } = Error;
-  Error.stackTraceLimit = 1;
-  Error.prepareStackTrace = (_error, [caller]) => caller?.getFileName() ?? '';
-  const { stack: file = '' } = captureStack(fn);
-  Object.assign(Error, { prepareStackTrace, stackTraceLimit });
+/** Whether a built-in role or command has called the function that calls this one. */
+export function isCalledByBuiltIn(): boolean {
+  const file = getCallSites(3, { sourceMap: false })[2]?.scriptName ?? '';
   const path = file.startsWith('file:') ? fileURLToPath(file) : file;
   return builtInDirectories.some((directory) => path.startsWith(packageRoot + directory));
 }

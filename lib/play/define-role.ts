@@ -68,7 +68,7 @@ export function defineRole<S extends ZodType, F extends OsFamily>(
   definition: RoleDefinition<S, F, string> | DefinitionWithoutVars<F, string>,
 ): Role<S> | RoleWithoutVars {
   const hasVars = (given: typeof definition): given is RoleDefinition<S, F, string> => given.vars !== undefined;
-  const isBuiltIn = isCalledByBuiltIn(defineRole);
+  const isBuiltIn = isCalledByBuiltIn();
   if (hasVars(definition)) return createRole(definition, isBuiltIn);
   const role = createRole<typeof noVars, F>({ ...definition, vars: noVars }, isBuiltIn);
   return Object.assign(() => role(undefined), { role: role.role });
@@ -132,7 +132,7 @@ export function tasks<V = RegisteredVars, F extends OsFamily = OsFamily>(
     },
   });
   return createStep(
-    { role: name, dir: options.dir, prepare: markOrigin<V>(isCalledByBuiltIn(tasks), options.dir, prepareTasks) },
+    { role: name, dir: options.dir, prepare: markOrigin<V>(isCalledByBuiltIn(), options.dir, prepareTasks) },
     options,
   );
 }

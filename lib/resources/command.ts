@@ -66,7 +66,7 @@ export function command(id: string, options: CommandOptions): Resource<Condition
     runCommand: createRunner(`command ${id}`, exec, options),
     probe: checkProbe(`command ${id}`, exec, options),
     notConverged: unlessStillFails,
-    runsOnce: !isCalledByBuiltIn(command),
+    runsOnce: !isCalledByBuiltIn(),
   });
 }
 
@@ -177,7 +177,7 @@ export function output<Out>(id: string, options: OutputOptions<Out>): Resource<C
   const { run, unless, parse, secret = false } = options;
   const exec = execution(`output ${id}`, options);
   const runCommand = createRunner(`output ${id}`, exec, options);
-  const runsOnce = !isCalledByBuiltIn(output);
+  const runsOnce = !isCalledByBuiltIn();
 
   const self: Resource<ConditionState, Out> = {
     ...kindWithTraits('output', { hasFreeId: true, returnsOutput: true }),

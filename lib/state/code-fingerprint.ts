@@ -16,12 +16,12 @@ export interface CodeFingerprint {
 /**
  * Hashes the code of a run: `program`, everything that it imports by path, transitively, and all files in the role
  * directories (templates). Other packages are not read. konverge itself is included, because two commits can have the
- * same version: its sources in a clone, or its bundle when installed.
+ * same version: its sources in a clone, or when installed, the list of its bundle's files, whose names contain their hashes.
  */
 export function fingerprintCode(program: string, roleDirectories: Iterable<string>): CodeFingerprint {
   const digests = new Map<string, string>();
   addModule(program, digests);
-  if (isInstalled) addFile(join(packageRoot, 'dist/built.cjs'), digests);
+  if (isInstalled) addFile(join(packageRoot, 'dist/bundle.json'), digests);
   const roleFiles = [...new Set(roleDirectories)].flatMap(listFiles);
   for (const file of roleFiles) if (!file.includes('/node_modules/') && !digests.has(file)) addFile(file, digests);
   const readsHostVars = [...digests.keys(), ...roleFiles].some(mentionsHostVars);

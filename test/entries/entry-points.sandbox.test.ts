@@ -1,5 +1,5 @@
 import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
@@ -63,19 +63,27 @@ await main(import.meta, playbook('own', ({ all }) => [play('x', all, [packageRep
   );
 });
 
-/** Returns the source files that a script evaluates. esbuild names the function that evaluates a file after it. */
+/** Returns the source files of the chunks that a script loads. */
 function listEvaluatedFiles(script: string): readonly string[] {
-  const withCoverage = `import { Session } from 'node:inspector/promises';
+  const withInspector = `import { readFileSync } from 'node:fs';
+import { Session } from 'node:inspector/promises';
+${script};
 const session = new Session();
 session.connect();
-await session.post('Profiler.enable');
-await session.post('Profiler.startPreciseCoverage', { callCount: true });
-${script};
-const { result } = await session.post('Profiler.takePreciseCoverage');
-for (const { functionName, ranges } of result.find(({ url }) => url.endsWith('/built.cjs')).functions)
-  if (ranges[0].count > 0 && functionName.endsWith('.ts')) console.log(functionName);`;
-  return execFileSync(process.execPath, evalArguments(withCoverage), { cwd: root, encoding: 'utf8' }).split('\n');
+session.on('Debugger.scriptParsed', ({ params: { url } }) => {
+  if (!url.includes('/dist/bundle/')) return;
+  for (const source of JSON.parse(readFileSync(new URL(url + '.map'))).sources) console.log(source.replace('../../', ''));
+});
+await session.post('Debugger.enable');`;
+  return execFileSync(process.execPath, evalArguments(withInspector), { cwd: root, encoding: 'utf8' }).split('\n');
 }
+
+it('tsx does not rewrite the bundle', () => {
+  // tsx appends a `then` to each `import()` of a module that it loads.
+  const script = "console.log(String((await import('konverge')).showFacts))";
+  const output = execFileSync(process.execPath, evalArguments(script), { cwd: root, encoding: 'utf8' });
+  expect(output).toMatch(/import\(\s*"[^"]+"\s*\)(?!\.then)/);
+});
 
 it("importing only 'konverge' evaluates no role, no application and no feature of a cluster", () => {
   const files = listEvaluatedFiles("await import('konverge')");
@@ -114,6 +122,7 @@ it('the bundle ships with the licences of its packages', () => {
 // One other character doubles the size of the text in memory, and makes every start decode it. esbuild escapes such
 // characters, except in regular expressions and tagged templates.
 it('the bundle is ASCII', () => {
-  const bundle = readFileSync(join(root, 'dist/built.cjs'), 'utf8');
-  expect(bundle.split('\n').filter((line) => /\P{ASCII}/u.test(line))).toEqual([]);
+  const lines = globSync(join(root, 'dist/bundle/*.js')).flatMap((file) => readFileSync(file, 'utf8').split('\n'));
+  expect(lines.length).toBeGreaterThan(1000);
+  expect(lines.filter((line) => /\P{ASCII}/u.test(line))).toEqual([]);
 });

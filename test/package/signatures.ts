@@ -1,12 +1,16 @@
+import { z } from 'zod';
 import { read } from '../architecture/imports.ts';
 
 const sections = read('docs/reference/api.md').split('\n## ');
+const { exports } = z
+  .object({ exports: z.record(z.string(), z.array(z.string())) })
+  .parse(JSON.parse(read('dist/bundle.json')));
 
 /** Returns a module that exports the parameter and result types of each documented value of an entry point. */
 function exportSignatures(entry: string): string {
   const specifier = entry === 'konverge' ? entry : `konverge/${entry}`;
   const section = sections.find((text) => text.startsWith(`${specifier}\n`)) ?? '';
-  const exported = read(`entries/modules/${entry}.js`).match(/(?<=^ {2})\w+(?=,$)/gm) ?? [];
+  const exported = exports[specifier] ?? [];
   const documented = exported.filter((name) => section.includes(`\`${name}\``) && !['z', 'fields'].includes(name));
   if (documented.length === 0) throw new Error(`${specifier} has no documented export`);
   return `import 'konverge';

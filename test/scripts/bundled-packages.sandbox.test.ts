@@ -1,4 +1,4 @@
-import { readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { z } from 'zod';
@@ -8,8 +8,10 @@ const root = resolve(import.meta.dirname, '../..');
 const read = (path: string): string => readFileSync(join(root, path), 'utf8');
 
 function listBundled(): readonly string[] {
-  const { sources } = z.object({ sources: z.array(z.string()) }).parse(JSON.parse(read('dist/built.cjs.map')));
-  return listPackages(join(root, 'dist'), sources).map(({ name, version }) => `${name} ${version}`);
+  const map = z.object({ sources: z.array(z.string()) });
+  const maps = globSync('dist/bundle/*.map', { cwd: root });
+  const sources = maps.flatMap((file) => map.parse(JSON.parse(read(file))).sources);
+  return listPackages(join(root, 'dist/bundle'), sources).map(({ name, version }) => `${name} ${version}`);
 }
 
 test('the exact versions in dependencies are those of the bundle, so that npm audit checks the code that runs', () => {

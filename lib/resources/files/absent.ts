@@ -35,7 +35,7 @@ export function absent(path: string, { recursive = false }: AbsentOptions = {}):
   }
 
   // Built-in roles reload systemd themselves.
-  const isUnitFile = unitFiles.test(target) && !isCalledByBuiltIn(absent);
+  const isUnitFile = unitFiles.test(target) && !isCalledByBuiltIn();
   const resource: Resource<PathState> = {
     // A removed file has no modification time, so it needs a stamp.
     ...kindWithTraits('absent', { paths: 'remove', needsStamp: true, probesPath: true, alternates: true }),

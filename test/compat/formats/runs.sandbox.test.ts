@@ -158,13 +158,13 @@ test('two installed builds of one version count as different code', async () => 
   for (const file of ['lib', 'package.json']) {
     cpSync(join(folder, 'node_modules/konverge', file), join(folder, installed, file), { recursive: true });
   }
-  expect(existsSync(join(folder, 'node_modules/konverge/dist/built.cjs'))).toBe(true);
+  expect(existsSync(join(folder, 'node_modules/konverge/dist/bundle.json'))).toBe(true);
   write(
     'demo.ts',
     `import { fingerprintCode } from './${installed}/lib/state/code-fingerprint.ts'; console.log(fingerprintCode('none', []).code);`,
   );
   const [first, second] = ['one', 'two'].map((build) => {
-    write(`${installed}/dist/built.cjs`, build);
+    write(`${installed}/dist/bundle.json`, build);
     return run().output;
   });
   expect(first).toMatch(/^[0-9a-f]{64}\n$/);

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, play, playbook } from 'konverge';
 import { isClusterHost, roleVars } from 'konverge/cluster';
 import { backup } from 'konverge/roles';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { runBundleCommand } from 'konverge';
 import { bundleSources } from 'konverge/cluster';
 import { mirrorPlaybook } from './mirror.ts';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { createPainter, type ReadCommand, type ReadContext, runReadCommand, z } from 'konverge';
 import { type ClusterVars, formatCisReport, getCisReport } from 'konverge/cluster';
 

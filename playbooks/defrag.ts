@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, play, playbook } from 'konverge';
 import { haproxyPlay, isClusterHost, maintenanceGuard, roleVars, usesExternalEtcd } from 'konverge/cluster';
 import { etcdDefrag } from 'konverge/roles';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { execOnHosts } from 'konverge';
 
 export const description = 'Run one command on many hosts, as root.';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { showFacts } from 'konverge';
 
 export const description = 'Show the facts that konverge gathers from each host.';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { importKubespray } from 'konverge';
 
 export const description = 'Convert a Kubespray inventory.';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { runReadCommand } from 'konverge';
 import { kubeconfigCommand } from 'konverge/cluster';
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { runLockCommand } from 'konverge';
 import { lockNetwork } from 'konverge/cluster';
 import { site } from './site.ts';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, play, playbook } from 'konverge';
 import { bundleHosts, roleVars } from 'konverge/cluster';
 import { bundleVerify, mirror, packageRepos } from 'konverge/roles';

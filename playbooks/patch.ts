@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { extensionPoints, type HostView, hostSet, main, play } from 'konverge';
 import {
   type ClusterVars,

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { type HostView, hostSet, main, play, playbook, withFlags, z } from 'konverge';
 import {
   type ClusterVars,

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { hostSet, main, play, playbook, withFlags, z } from 'konverge';
 import { isClusterHost, ownershipGuard, roleVars } from 'konverge/cluster';
 import { kubeadmReset } from 'konverge/roles';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { badInput, hostSet, main, play, playbook, withFlags, z } from 'konverge';
 import { cisPlays, isClusterHost, isEtcdMember, ownershipGuard, restoreGuard, roleVars } from 'konverge/cluster';
 import { resolveBackupFile, restore, restoreMember, verify } from 'konverge/roles';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, withFlags, z } from 'konverge';
 import { rotateCaPlaybook } from 'konverge/cluster';
 

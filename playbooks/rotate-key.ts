@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, playbook } from 'konverge';
 import { clusterGuard, encryptionPlay, isClusterHost } from 'konverge/cluster';
 import type { inventory } from '../hosts.ts';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { scaffoldRole } from 'konverge/ansible';
 
 export const description = 'Start the port of an Ansible role.';

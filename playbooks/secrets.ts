@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { secretsMain } from 'konverge';
 
 export const description = 'Create age identities and encrypt vars.';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { type Cluster, extensionPoints, type HostSet, main, play, type Step } from 'konverge';
 import {
   type AddonSteps,

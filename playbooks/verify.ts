@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { type HostView, main, play, playbook } from 'konverge';
 import { addonSteps, type ClusterVars, isClusterHost, roleVars } from 'konverge/cluster';
 import { verify } from 'konverge/roles';

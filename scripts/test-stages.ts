@@ -42,7 +42,7 @@ const script = (name: string, args: readonly string[] = [], options: RunOptions 
 
 /** Runs steps of test-install.ts in their order. */
 const install = (steps: readonly string[], print: PrintLine): Promise<boolean> =>
-  succeeds([process.execPath, '--import', 'tsx', 'scripts/test-install.ts', ...steps], print);
+  succeeds([process.execPath, 'scripts/test-install.ts', ...steps], print);
 
 /** A stage that counts as a test only if it fails. */
 const preparation = (title: string, prepare: (print: PrintLine) => Promise<boolean>): Stage => ({

@@ -9,7 +9,7 @@ import type { SharedCluster, SharedClusters } from './plan.ts';
 export const programs = process.env['KONVERGE_LAB_PROGRAMS'] ?? '';
 
 const succeeds = (args: readonly string[]): boolean =>
-  spawnSync(process.execPath, ['--import', 'tsx', 'test/lab/cli.ts', ...args], { stdio: 'inherit' }).status === 0;
+  spawnSync(process.execPath, ['test/lab/cli.ts', ...args], { stdio: 'inherit' }).status === 0;
 
 export function lab(...args: readonly string[]): void {
   if (!succeeds(args)) throw new Error(`npm run lab -- ${args.join(' ')} failed`);

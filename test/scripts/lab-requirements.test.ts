@@ -33,7 +33,7 @@ test('a Mac is told all that it lacks, and is not offered the unit tests', () =>
 
 // A unit test has no micromamba on its PATH.
 test.each(['scripts/test.ts', 'test/lab/demo.ts'])('in CI, %s stops before it installs anything', (script) => {
-  const { status, stdout, stderr } = spawnSync(process.execPath, ['--import', 'tsx', script], {
+  const { status, stdout, stderr } = spawnSync(process.execPath, [script], {
     env: { ...process.env, KONVERGE_ALL_TESTS: '1' },
     encoding: 'utf8',
   });

@@ -21,7 +21,7 @@ test("reports an unset variable of a file's caller, and one that the caller owes
   writeFileSync(join(folder, 'correct.sh'), `${safePath}\nenter_parent /a; echo "$entry"\n`);
   writeFileSync(join(folder, 'typo.sh'), `${safePath}\nenter_parent /a; echo "$entyr"\n`);
   writeFileSync(join(folder, 'unset.sh'), `${textOf('inspect-path.sh')}\n`);
-  const { stdout } = await runIn(root, process.execPath, ['--import', 'tsx', 'scripts/shellcheck.ts', folder]);
+  const { stdout } = await runIn(root, process.execPath, ['scripts/shellcheck.ts', folder]);
   expect(stdout).toContain(`typo.sh:${safePath.split('\n').length + 1}: SC2154 entyr`);
   expect(stdout).toMatch(/unset\.sh:\d+: SC2154/);
   expect(stdout).not.toContain('correct.sh');

@@ -3,5 +3,5 @@ import { root } from '../architecture/imports.ts';
 
 /** Builds dist/, so that processes spawned by tests load konverge the way users do. */
 export function setup(): void {
-  execFileSync(process.execPath, ['--import', 'tsx', 'scripts/build/build.ts'], { cwd: root, stdio: 'inherit' });
+  execFileSync(process.execPath, ['scripts/build/build.ts'], { cwd: root, stdio: 'inherit' });
 }

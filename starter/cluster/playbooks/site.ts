@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main } from 'konverge';
 import { site } from 'konverge/playbooks/site';
 

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, pkg, play, playbook, tasks } from 'konverge';
 import type { inventory } from '../hosts.ts';
 import { base } from '../roles/base/index.ts';

@@ -1,4 +1,4 @@
-// `npx tsx test/compat/behavior/record.ts`, as root: builds the last release from the git history, and writes what it
+// `node test/compat/behavior/record.ts`, as root: builds the last release from the git history, and writes what it
 // does to recorded.txt.
 
 import { chmodSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// `npx tsx test/compat/bundles/record.ts COMMIT` writes what the bundles of that release contain to COMMIT.tsv.
+// `node test/compat/bundles/record.ts COMMIT` writes what the bundles of that release contain to COMMIT.tsv.
 
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-#!/usr/bin/env -S node --import tsx
+#!/usr/bin/env node
 import { main, play, playbook } from 'konverge';
 import { ansibleRole } from 'konverge/ansible';
 import type { inventory } from '../hosts.ts';

@@ -60,3 +60,15 @@ it('an installed package uses its bundle regardless of file times', () => {
   utimesSync(join(installed, 'dist/bundle.json'), 0, 0);
   expect(findOrigin(installed)).toBe('the bundle');
 });
+
+it('hooks that are registered between two imports do not see the bundle', () => {
+  write('dist/bundle/other.js', "export const from = 'the bundle';");
+  const script = `import { registerHooks } from 'node:module';
+import { importEntry } from './dist/start.js';
+await importEntry('index.js', '');
+registerHooks({ load: () => ({ format: 'module', source: "export const from = 'a hook';", shortCircuit: true }) });
+console.log((await importEntry('other.js', '')).from, (await import('./lib/index.ts')).from);`;
+  expect(execFileSync(process.execPath, ['--eval', script], { cwd: folder, encoding: 'utf8' })).toBe(
+    'the bundle a hook\n',
+  );
+});

@@ -54,7 +54,7 @@ export async function importInventory<G extends string, V>(
     const fix = isCommonJs
       ? `add "type": "module" to ${join(dirname(file), 'package.json')}; if other code there needs CommonJS, move the project to a folder of its own`
       : needsCompiler(error)
-        ? 'start the playbook with npx konverge or npx tsx, because plain node only removes types'
+        ? 'start the playbook with npx konverge NAME, because plain node only removes types'
         : 'correct the file; --verbose shows the line';
     throw badInput(`${file} cannot be loaded: ${reason}`, { cause: error, fix });
   });

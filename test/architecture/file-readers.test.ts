@@ -4,7 +4,7 @@ import { read, sourceDirs, sources } from './imports.ts';
 /** The files that may read a local file without lib/core/input-file.ts, by what they read. */
 const exceptions: Readonly<Record<string, RegExp>> = {
   "konverge's own files and stored formats":
-    /^commands\/bundle\/|^entries\/(?:loader|program)\.ts|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
+    /^commands\/bundle\/|^entries\/(?:program|start)\.ts|^lib\/(?:state\/|core\/(?:package-version|stack|paths)\.ts)/,
   'the starter, to copy it or to compare with it': /^commands\/(?:init|import-kubespray)\/command\.ts/,
   downloads: /^commands\/(?:lock\/(?:chart-registry|chart-repository|http|network)|releases\/kubernetes)\.ts/,
   "OpenSSH's files, which must mean what they mean to ssh": /^lib\/connection\/ssh\//,

@@ -1,5 +1,6 @@
 import { hash } from 'node:crypto';
-import { lines, sh } from '../script/sh.ts';
+import { joinProbes } from '../script/joined-probes.ts';
+import { lines } from '../script/sh.ts';
 import type { AnyResource, Resource, ResourceTraits } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { notesFrom, remarksOf } from './note-ids.ts';
@@ -23,14 +24,7 @@ export function combine(
   const probes = resources.map(({ probe }) => probe);
   // The marker depends on the scripts, so no output contains it by chance, and equal probes stay equal.
   const marker = `${hash('sha256', lines(...probes.map(({ script }) => script)).text)}\n`;
-  const script = lines(
-    ...probes.map(
-      (probe) => sh`(
-${probe.script}
-) || exit
-printf %s ${marker}`,
-    ),
-  );
+  const script = joinProbes(...probes.flatMap((probe) => [probe.script, marker]));
   const triggers = resources.flatMap((resource) => resource.evidence ?? []);
   const evidence = evidenceOf(
     triggers,

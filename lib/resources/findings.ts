@@ -1,5 +1,6 @@
 // What a host has beside the state of a resource, and what can keep that state from having an effect.
 
+import { withParts } from '../script/joined-probes.ts';
 import { lines, type Script, sh } from '../script/sh.ts';
 import type { Probe } from './contract.ts';
 import { pathQueryOf, pathScript } from './files/path-script.ts';
@@ -19,17 +20,16 @@ const end = '--- end of findings\n';
 /**
  * Adds a read-only script to a probe, and the notes and faults that `describe` derives from its lines. A failure of the script is
  * ignored. The probe keeps its key, and still parses output without findings, such as that of `konverge/testing`.
+ * A script that can be batched stays so, and its failure then costs a round trip.
  */
 export function withFindings<State extends object | undefined>(
   probe: Probe<State>,
   script: Script,
   describe: (findings: readonly string[], state: State) => readonly Remark[] = () => [],
 ): Probe<State | (State & Findings)> {
-  const extended = prepend(
-    sh`printf %s ${start}; ( ${script}
-) 2>/dev/null; printf '\n%s' ${end}`,
-    probe,
-  );
+  const section = sh`printf %s ${start}; ( ${script}
+) 2>/dev/null; printf '\n%s' ${end}`;
+  const extended = prepend(script.kind ? withParts(section, [start, script, `\n${end}`]) : section, probe);
   return {
     ...probe,
     script: extended.script,
@@ -58,10 +58,10 @@ export const findingsAfter = (word: string, findings: readonly string[]): readon
 function prepend<State>(section: Script, probe: Probe<State>): Probe<State> {
   const path = pathQueryOf(probe.script);
   if (path !== undefined && path.before === undefined) return probeWithFile({ probe }, section, (state) => state);
+  const before = (rest: Script): Script =>
+    section.kind ? withParts(lines(section, rest), [section, rest]) : lines(section, rest);
   const script =
-    path?.before === undefined
-      ? lines(section, probe.script)
-      : pathScript({ ...path, before: lines(section, path.before) });
+    path?.before === undefined ? before(probe.script) : pathScript({ ...path, before: before(path.before) });
   const query = queryOf(probe.script);
   return query === undefined ? { ...probe, script } : withQuery(query, { ...probe, script });
 }

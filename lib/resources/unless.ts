@@ -21,8 +21,10 @@ export interface ConditionState {
 export const conditionProbe = (script: Script): Probe<ConditionState> => ({
   script: sh`if ( ${script}
 ) >/dev/null 2>&1 </dev/null; then echo yes; else echo no; fi`,
-  parse: (out) => ({ satisfied: out.toString('latin1').trim() === 'yes' }),
+  parse: parseCondition,
 });
+
+export const parseCondition = (out: Buffer): ConditionState => ({ satisfied: out.toString('latin1').trim() === 'yes' });
 
 /** Like `conditionProbe`, but also returns why the check did not pass. */
 export const unlessProbe = (script: Script, key: Script = script): Probe<ConditionState> => ({

@@ -1,5 +1,6 @@
 import { memoize } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
+import { withParts } from '../../script/joined-probes.ts';
 import { createMarker } from '../../script/marker.ts';
 import { lines, type ProbeBatch, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
@@ -48,7 +49,8 @@ export const pathQueryOf = (script: Script): PathQuery | undefined => queriesByS
  */
 export const pathScript: (query: PathQuery) => Script = memoize(
   (query: PathQuery) => {
-    const script = batchedScript(query);
+    const { before, ...rest } = query;
+    const script = before?.kind ? withParts(batchedScript(query), [before, pathScript(rest)]) : batchedScript(query);
     queriesByScript.set(script, query);
     return script;
   },

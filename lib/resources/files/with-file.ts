@@ -1,3 +1,4 @@
+import { withParts } from '../../script/joined-probes.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, PriorChanges, Probe, Resource, Writer } from '../contract.ts';
 import { nonEmptyLines } from '../parse.ts';
@@ -13,9 +14,10 @@ export function probeWithFile<File, State>(
   extra: Script,
   parse: (file: File, extraLines: readonly string[]) => State,
 ): Probe<State> {
-  const before = sh`( ${extra}
+  const section = sh`( ${extra}
 ) || exit
 echo ${fileSectionMarker}`;
+  const before = extra.kind ? withParts(section, [extra, `${fileSectionMarker}\n`]) : section;
   const query = pathQueryOf(probe.script);
   return {
     script: query === undefined ? lines(before, probe.script) : pathScript({ ...query, before }),

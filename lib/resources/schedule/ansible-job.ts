@@ -1,5 +1,6 @@
 import { badInput } from '../../core/errors.ts';
-import { sh } from '../../script/sh.ts';
+import { batchable } from '../../script/batch.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { checkAccountName } from '../accounts/names.ts';
 import type { Resource } from '../contract.ts';
 import { editFile } from '../files/edit.ts';
@@ -7,7 +8,7 @@ import { absolutePath } from '../files/paths.ts';
 import { joinLines, splitLines, toByteString } from '../files/text-lines.ts';
 import { withQuery } from '../query.ts';
 import { takeoverChange } from '../subjects/takeovers.ts';
-import { type ConditionState, conditionProbe } from '../unless.ts';
+import { type ConditionState, parseCondition } from '../unless.ts';
 
 /** The arguments that identify a job of Ansible's `cron` module. */
 export interface AnsibleJob {
@@ -30,9 +31,39 @@ export const isJob = (line: string): boolean => /^#?\s*[\d*@]/.test(line);
 /** Returns the byte string `table` without the job and its comment. */
 export function withoutAnsibleJob(table: string, name: string): string {
   const comment = toByteString(ansibleComment(name));
-  const lines = splitLines(table);
-  return joinLines(lines.filter(({ body }, i) => body !== comment && !(lines[i - 1]?.body === comment && isJob(body))));
+  const rows = splitLines(table);
+  return joinLines(rows.filter(({ body }, i) => body !== comment && !(rows[i - 1]?.body === comment && isJob(body))));
 }
+
+interface JobQuery {
+  /** Prints the table. */
+  readonly read: Script;
+  readonly name: string;
+}
+
+/** Prints `yes` or `no` for each job. Neighbors with the same table read it once. */
+const searchTables = (queries: readonly JobQuery[]): Script =>
+  lines(
+    ...queries.flatMap(({ read, name }, i) => [
+      ...(queries[i - 1]?.read.text === read.text ? [] : [sh`{ table=$(${read}); } 2>/dev/null </dev/null`]),
+      sh`case ${'\n'}$table${'\n'} in *${`\n${ansibleComment(name)}\n`}*) echo no ;; *) echo yes ;; esac`,
+    ]),
+  );
+
+const printIfAbsent = batchable<JobQuery>(
+  (query) => searchTables([query]),
+  (queries) => {
+    const sorted = queries.toSorted((a, b) => a.read.text.localeCompare(b.read.text));
+    return {
+      script: searchTables(sorted),
+      answers(out) {
+        const rows = out.toString().split(/(?<=\n)/);
+        const answers = new Map(rows.map((row, i) => [sorted[i], Buffer.from(row)]));
+        return queries.map((query) => answers.get(query));
+      },
+    };
+  },
+);
 
 /** Removes a job that Ansible wrote. The table may contain secrets, so no diff shows it. @throws BadInput */
 export function ansibleJobAbsent(
@@ -49,10 +80,7 @@ export function ansibleJobAbsent(
   return {
     kind: 'ansibleJobAbsent',
     id: name,
-    probe: withQuery(
-      { kind: 'fixed', output: 'yes' },
-      conditionProbe(sh`! ${read} | grep -qxF ${ansibleComment(name)}`),
-    ),
+    probe: withQuery({ kind: 'fixed', output: 'yes' }, { script: printIfAbsent({ read, name }), parse: parseCondition }),
     diff: ({ satisfied }) =>
       satisfied ? [] : [takeoverChange({ path: `remove Ansible's job ${name} from ${place}` })],
     async apply(host) {

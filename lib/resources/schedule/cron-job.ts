@@ -1,6 +1,7 @@
 import { badInput } from '../../core/errors.ts';
 import { fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
+import { joinProbes } from '../../script/joined-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
 import { type Combined, combine } from '../combine.ts';
@@ -83,10 +84,13 @@ if crond --help 2>&1 | grep -q BusyBox; then exit 67; fi`,
 const pidFile = '/run/crond.pid';
 
 /** An image that is being built has no init, and its cron starts with the container. */
-const printObstacles = (user: string): Script => sh`pid=; read -r pid <${pidFile}
+const printDaemonObstacle = sh`pid=; read -r pid <${pidFile}
 [ -d "/proc/\${pid:-none}" ] || systemctl is-active --quiet cron.service crond.service ||
-  if [ -d /run/systemd/system ] || [ -d /run/openrc ] || [ -e /run/initctl ]; then echo stopped; else echo no-init; fi
-[ "$(${getent('passwd', [user])})" ] || echo no-user`;
+  if [ -d /run/systemd/system ] || [ -d /run/openrc ] || [ -e /run/initctl ]; then echo stopped; else echo no-init; fi`;
+
+/** All jobs share the first part, and those of one user the second. */
+const printObstacles = (user: string): Script =>
+  joinProbes(printDaemonObstacle, sh`[ "$(${getent('passwd', [user])})" ] || echo no-user`);
 
 function describeObstacle(title: string, user: string, obstacle: string): Remark {
   if (obstacle === 'no-user') {

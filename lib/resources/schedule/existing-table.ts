@@ -1,5 +1,6 @@
 import { refused } from '../../core/errors.ts';
 import { fault, refuseFault } from '../../core/faults.ts';
+import { joinProbes } from '../../script/joined-probes.ts';
 import { lines, sh } from '../../script/sh.ts';
 import { rootStateDir } from '../../script/state-dir.ts';
 import type { Resource } from '../contract.ts';
@@ -59,7 +60,7 @@ export function replacedTable(path: string, ansibleName: string): Resource<TextS
 [ "$first" = ${jobHeader} ] || ! ${isPackageDefault(path)} || echo packaged`;
   return {
     ...table,
-    probe: withFindings(table.probe, lines(printCopies, printOrigin), (findings) =>
+    probe: withFindings(table.probe, joinProbes(lines(printCopies, printOrigin)), (findings) =>
       withId(
         'cron-jobs-replaced',
         findings

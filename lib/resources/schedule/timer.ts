@@ -1,7 +1,8 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Fault, fault } from '../../core/faults.ts';
 import { getAtPath } from '../../core/objects.ts';
-import { lines, type Script, sh } from '../../script/sh.ts';
+import { joinProbes } from '../../script/joined-probes.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import { type Combined, combine } from '../combine.ts';
 import type { AnyResource, Change, PriorChanges, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
@@ -19,6 +20,7 @@ import { kindWithTraits } from '../traits.ts';
 import { checkJob, checkJobName, checkRunnable, failedJobNoteId, jobHeader } from './job.ts';
 import { linkPath, reschedule, stampPath } from './reschedule.ts';
 import { stoppingJob } from './stopping-job.ts';
+import { checkCalendar, failedFinding, printFailure, printOverrides } from './timer-probes.ts';
 import { type TimerOptions, timerUnits } from './timer-units.ts';
 
 export type { TimerOptions };
@@ -40,14 +42,12 @@ export function timer(name: string, options: TimerOptions): Combined {
 function buildTimer(name: string, options: TimerOptions): Combined {
   const units = timerUnits(name, options);
   const { onCalendar, every, user, shell } = options;
-  const calendarCheck =
-    onCalendar === undefined ? sh`` : sh`systemd-analyze calendar -- ${onCalendar} >/dev/null 2>&1 || echo calendar`;
   const checks = precondition('timer', name, {
-    probe: findingsProbe(name, calendarCheck),
+    probe: findingsProbe(name, ...(onCalendar === undefined ? [] : [checkCalendar({ onCalendar })])),
     refuse: (findings) => (findings.includes('calendar') ? calendarError(onCalendar) : foreignError(name, findings)),
   });
   const timerUnit = service(`${name}.timer`, { enabled: true, running: true });
-  const probe = withFindings(timerUnit.probe, lines(printOverrides(name), printFailure(name)), (findings, { sub }) =>
+  const probe = withFindings(timerUnit.probe, joinProbes(printOverrides({ name }), printFailure({ name })), (findings, { sub }) =>
     listNotes(name, findings, sub),
   );
   const timerFile = unit(`${name}.timer`, { content: units.timer });
@@ -97,7 +97,7 @@ function listNotes(name: string, findings: readonly string[], sub: string): read
       'timer-elapsed',
       sub === 'elapsed' ? [`the timer ${name} will not run again; check its schedule, or restart it`] : [],
     ),
-    ...withId(failedJobNoteId, findings.includes('ActiveState=failed') ? [failed] : []),
+    ...withId(failedJobNoteId, findings.includes(failedFinding) ? [failed] : []),
   ];
 }
 
@@ -108,25 +108,17 @@ const overriddenFault = (name: string, path: string): Fault =>
     isIntended: (declared) => declared.has(`unit ${path.slice(unitDir.length + 1)}`) || declared.has(`file ${path}`),
   });
 
-const printFailure = (name: string): Script =>
-  sh`systemctl show -p ActiveState -- ${`${name}.service`} | grep -x ActiveState=failed`;
-
-/** Prints the drop-ins that discard the schedule or the command, as those of `systemctl edit` do. */
-const printOverrides = (name: string): Script =>
-  sh`grep -lE '^[[:space:]]*(On[A-Za-z]*Sec|OnCalendar|ExecStart)[[:space:]]*=[[:space:]]*$' \
-  ${`${unitDir}/${name}.timer.d`}/*.conf ${`${unitDir}/${name}.service.d`}/*.conf`;
-
 /** Prints `foreign` if NAME.service belongs to a package, or was not written for a timer, and then what `extra` prints. */
-function findingsProbe(name: string, extra: Script): Probe<readonly string[]> {
-  const script = sh`
+function findingsProbe(name: string, ...extra: readonly Script[]): Probe<readonly string[]> {
+  const printForeign = sh`
 service=${`${name}.service`} first=
 if [ -e "/usr/lib/systemd/system/$service" ] || [ -e "/lib/systemd/system/$service" ]; then
   echo foreign
 elif [ -s ${unitDir}/"$service" ] && [ ! -e ${`${unitDir}/${name}.timer`} ]; then
   read -r first <${unitDir}/"$service"
   [ "$first" = ${jobHeader} ] && grep -qx Type=oneshot ${unitDir}/"$service" || echo foreign
-fi
-${extra}`;
+fi`;
+  const script = joinProbes(printForeign, ...extra);
   return withQuery({ kind: 'fixed', output: '' }, { script, parse: (out: Buffer) => nonEmptyLines(out.toString()) });
 }
 

@@ -6,6 +6,9 @@ import { unitSetting } from './unit-name.ts';
 
 export const defineStartedSettings = shellFile(new URL('./started-settings.sh', import.meta.url));
 
+/** Other types of unit have no process or listener of their own. */
+export const hasStartedSettings = (name: string): boolean => /\.(?:service|socket)$/.test(name);
+
 /** The setting of `manages` with which a `service` says that the author restarts the unit. */
 export const manualRestart = (unit: string): string => unitSetting(unit, 'is restarted manually');
 

@@ -43,7 +43,8 @@ export function printKnownKeys(name: string, keys: readonly string[]): Script {
   if (keys.length === 0) return sh``;
 
   const type = name.slice(name.lastIndexOf('.') + 1);
-  return sh`PATH=$PATH:/usr/lib/systemd:/lib/systemd systemd --dump-configuration-items 2>/dev/null |
+  return sh`[ "\${all_keys-}" ] || all_keys=$(PATH=$PATH:/usr/lib/systemd:/lib/systemd systemd --dump-configuration-items 2>/dev/null)
+printf '%s\n' "$all_keys" |
   awk -F '[]=[]' -v type=${type} -v wanted=${keys.join(' ')} '
     /^\[/ { section = $2; next }
     NF > 1 && (section == "Unit" || section == "Install" || tolower(section) == type) {

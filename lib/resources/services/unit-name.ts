@@ -36,3 +36,6 @@ export function parseUnitPath(
   const [, unit = '', dropIn] = /^([^/]+?)(?:\.d\/([^/]+)\.conf)?$/.exec(path.slice(unitDir.length + 1)) ?? [];
   return isUnitName(unit) && (dropIn === undefined || isDropInName(dropIn)) ? { unit, dropIn } : undefined;
 }
+
+/** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */
+export const loadableName = (name: string): string => (isTemplate(name) ? name.replace('@', '@1') : name);

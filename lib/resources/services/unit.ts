@@ -19,9 +19,10 @@ import { readFields } from '../parse.ts';
 import { type Undoable, undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
 import { describeMissingUnit } from './service-remarks.ts';
-import { defineStartedSettings, unrestartedFault } from './started-settings.ts';
-import { findIgnoredKeys, listUncommonKeys, printKnownKeys } from './unit-keys.ts';
-import { checkUnitName, isTemplate, unitFileName, unitPath } from './unit-name.ts';
+import { defineStartedSettings, hasStartedSettings, unrestartedFault } from './started-settings.ts';
+import { findIgnoredKeys, listUncommonKeys } from './unit-keys.ts';
+import { checkUnitName, loadableName, unitFileName, unitPath } from './unit-name.ts';
+import { printLoadState } from './unit-probe.ts';
 
 export interface UnitOptions {
   /** For a file in the role's `templates/` directory, write `template('shop.service.ejs', {})`. */
@@ -136,17 +137,8 @@ function listRemarks(name: string, path: string, { load, id, unrestarted = [] }:
   return [describeMissingUnit(id, message, 'correct the name, or install its package')];
 }
 
-/** systemd loads a template only as an instance. A number is valid wherever templates commonly use `%i`. */
-const loadableName = (name: string): string => (isTemplate(name) ? name.replace('@', '@1') : name);
-
 function unitProbe(name: string, unitFile: Resource<FileState>, keys: readonly string[]): Probe<UnitState> {
-  const maskPaths = ['/etc', '/run'].map((dir) => `${dir}/systemd/system/${name}`);
-  const loadStateScript = sh`
-for path in ${maskPaths}; do if [ -e "$path" ] && [ ! -s "$path" ]; then echo masked; fi; done
-${printUnrestarted(name)}
-${printKnownKeys(name, keys)}
-systemctl show -p Id,LoadState,ActiveState,NeedDaemonReload -- ${isTemplate(name) ? [loadableName(name), name.replace('@', '@*')] : name}`;
-  return probeWithFile(unitFile, loadStateScript, (state, output) => {
+  return probeWithFile(unitFile, printLoadState({ name, keys }), (state, output) => {
     const field = readFields(output, '=');
     const unrestarted = findingsAfter('unrestarted', output);
     return {
@@ -162,11 +154,8 @@ systemctl show -p Id,LoadState,ActiveState,NeedDaemonReload -- ${isTemplate(name
   });
 }
 
-/** Other types of unit have no process or listener of their own. */
 const withStartedSettings = (name: string, script: Script): Script =>
-  /\.(?:service|socket)$/.test(name) ? lines(defineStartedSettings(), script) : sh``;
-
-const printUnrestarted = (name: string): Script => withStartedSettings(name, sh`print_unrestarted ${name}`);
+  hasStartedSettings(name) ? lines(defineStartedSettings(), script) : sh``;
 
 /** Reports a daemon-reload that is pending after an interrupted run or a manual edit. */
 function reloadChanges({ load, outdated, isClosed }: UnitState, isNew: boolean): readonly Change[] {

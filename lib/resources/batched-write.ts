@@ -47,7 +47,7 @@ export function withBatchedWrite<State, R extends Resource<State, unknown>>(
 /** Returns a copy of the resource that keeps its batched write. The overrides must not change what is written. */
 export function extendBatchable<State>(
   resource: Resource<State>,
-  overrides: Partial<Pick<Resource<State>, 'probe' | 'diff' | 'refuse'>>,
+  overrides: Partial<Pick<Resource<State>, 'probe' | 'diff' | 'refuse' | 'apply' | 'evidence'>>,
 ): Resource<State> {
   const copy = { ...resource, ...overrides };
   const batchable = batchables.get(resource);

@@ -3,6 +3,7 @@
 import type { SequenceStep } from '../../connection/session.ts';
 import { inlineLimit } from '../../connection/shell/frame.ts';
 import type { CommandResult, PriorChanges } from '../../resources/contract.ts';
+import { type SplitCommand, splitOf } from '../../script/postponed.ts';
 import { forResource } from '../fault-scope.ts';
 import { createWriter, type WriterSession } from '../writer.ts';
 import type { Item } from './call.ts';
@@ -11,6 +12,11 @@ import type { Item } from './call.ts';
 const maxCommands = 20;
 
 export const silentSuccess: CommandResult = { code: 0, stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), ms: 0 };
+
+export interface RecordedCommand extends SequenceStep {
+  /** If it is set, the script is only its first part. */
+  readonly split?: SplitCommand | undefined;
+}
 
 const cannotRecord = (): Promise<never> => Promise.reject(new Error('this apply needs the host'));
 
@@ -23,8 +29,8 @@ export async function recordCommands(
   host: string,
   { resource, state }: Item,
   prior: PriorChanges,
-): Promise<readonly SequenceStep[]> {
-  const commands: SequenceStep[] = [];
+): Promise<readonly RecordedCommand[]> {
+  const commands: RecordedCommand[] = [];
   const read = new Set<number>();
   let isRecordable = true;
 
@@ -40,7 +46,8 @@ export async function recordCommands(
       isRecordable &&= commands.length < maxCommands;
       if (!isRecordable || !isInline || script === undefined) return cannotRecord();
 
-      commands.push({ script, stdin, timeoutMs });
+      const split = splitOf(script);
+      commands.push({ script: split?.now ?? script, stdin, timeoutMs, split });
       return Promise.resolve([silentSuccess]);
     },
   };

@@ -6,11 +6,12 @@ import { trimTrailingSlashes } from '../../core/paths.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, RunProgress } from '../../resources/contract.ts';
 import { ancestorsOf } from '../../resources/files/path-ancestors.ts';
-import { touchStamp } from '../../resources/handlers/watch.ts';
+import { touchStamp, triggersOf } from '../../resources/handlers/watch.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
-import { recordCommands } from './batch-recording.ts';
+import { listPostponed, mayOvertake } from './batch-postponed.ts';
+import { type RecordedCommand, recordCommands } from './batch-recording.ts';
 import { type BatchedSave, type EnsureCall, type Item, positionOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
 
@@ -26,7 +27,7 @@ export interface Write {
   /** Its checks, the commands that save the previous state and notify handlers, and `commands`, in order. */
   readonly steps: readonly SequenceStep[];
   /** The commands of its apply. */
-  readonly commands: readonly SequenceStep[];
+  readonly commands: readonly RecordedCommand[];
   readonly save: BatchedSave | undefined;
   /** The states that those checks confirm: of the item, and of the unchanged ones before it. */
   readonly states: ReadonlyMap<Item, unknown>;
@@ -86,6 +87,15 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
     states.set(item, state);
     if (item !== first) checks.push(write.isAsProbed);
     if (write.commands.length === 0) continue;
+    // A postponed script would run without the guard of the rollback.
+    if (item.rollback !== undefined && listPostponed(write.commands).length > 0) break;
+    if (
+      !mayOvertake(
+        write.commands,
+        writes.flatMap(({ commands }) => commands),
+      )
+    )
+      break;
 
     if (item !== first) checks.push(...listWriteChecks(item, write, writes));
 
@@ -118,7 +128,7 @@ interface DescribedWrite extends BatchedWrite {
   /** The state in which the item is at its turn. */
   readonly state: unknown;
   /** There are none if it is up to date. */
-  readonly commands: readonly SequenceStep[];
+  readonly commands: readonly RecordedCommand[];
 }
 
 /** Returns undefined if the item cannot follow the earlier writes. */
@@ -149,7 +159,8 @@ function mayUndo(resource: AnyResource, { after }: BatchedWrite, earlier: AnyRes
   const [isPath, isEarlierPath] = [resource, earlier].map((each) => batchableOf(each)?.path !== undefined);
   // A program may rewrite any file, and any file may change what a program reports.
   if (isPath !== isEarlierPath) return true;
-  if (isPath === false) return resource.kind === earlier.kind && resource.id === earlier.id;
+  if (isPath === false)
+    return [earlier, ...triggersOf(earlier)].some(({ kind, id }) => resource.kind === kind && resource.id === id);
 
   const hasSameProbe = earlier.probe.script.text === resource.probe.script.text;
   return after !== undefined && hasSameProbe && earlier.diff(after, prior).length > 0;

@@ -8,6 +8,7 @@ import { redact } from '../../core/secret.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseProbeResult } from '../results.ts';
+import { completeResult, listPostponed, type PostponedOutputs, runPostponed } from './batch-postponed.ts';
 import { silentSuccess } from './batch-recording.ts';
 import { selectWrites, type Write } from './batch-selection.ts';
 import { type EnsureCall, type Item, itemsFrom, positionOf } from './call.ts';
@@ -33,12 +34,17 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   ];
   const steps = writes.flatMap((write) => write.steps);
   try {
-    const answer = await session.runSequence(steps, probes);
-    const resultOf = new Map(answer.steps.map((result, i) => [steps[i], result]));
+    const commands = writes.flatMap((write) => write.commands);
+    const postpones = listPostponed(commands).length > 0;
+    const sequence = await session.runSequence(steps, postpones ? [] : probes);
+    const resultOf = new Map(sequence.steps.map((result, i) => [steps[i], result]));
+    const due = listPostponed(commands.filter((command) => resultOf.get(command)?.code === 0));
+    const answer = postpones ? await runPostponed(session, due, probes) : { ...sequence, outputs: undefined };
     storeResults(session, writes, {
-      results: writes.map(({ commands }) => commands.flatMap((command) => resultOf.get(command) ?? [])),
+      results: writes.map((write) => write.commands.flatMap((command) => resultOf.get(command) ?? [])),
       probed: new Map(probes.map((probe, i) => [probe, answer.probes[i]])),
       probeError: answer.probeError,
+      postponed: answer.outputs,
     });
   } catch (thrown) {
     const error = asKonvergeError(thrown);
@@ -89,25 +95,31 @@ interface Answer {
   readonly results: readonly (readonly CommandResult[])[];
   readonly probed: ReadonlyMap<Script, CommandResult | undefined>;
   readonly probeError?: KonvergeError | undefined;
+  readonly postponed?: PostponedOutputs | undefined;
 }
 
-function storeResults(session: Session, writes: readonly Write[], { results, probed, probeError }: Answer): void {
+function storeResults(session: Session, writes: readonly Write[], answer: Answer): void {
+  const { results, probed, probeError, postponed = new Map<string, Buffer>() } = answer;
   for (const [i, { item, commands, save, states }] of writes.entries()) {
     const remaining = [...(results[i] ?? [])];
     if (remaining.length === 0) return;
+    const unanswered = [...commands];
 
     save?.onSaved();
     for (const [checked, state] of states) checked.state = state;
     const run: Session['run'] = async (scripts, options) => {
-      const result = remaining.shift();
+      const first = remaining.shift();
       // The batch has ended within this apply.
-      if (result === undefined) return session.run(scripts, options);
+      if (first === undefined) return session.run(scripts, options);
 
+      const later = unanswered.shift()?.split?.later ?? [];
+      const result = await completeResult(session, first, later, postponed);
       replayOutput(result, options);
       if (probeError !== undefined) throw probeError;
 
       const probes = scripts.slice(1);
-      const stored = probes.flatMap((probe) => probed.get(probe) ?? []);
+      const isProbedAfter = later.every(({ text }) => postponed.get(text) !== undefined);
+      const stored = isProbedAfter ? probes.flatMap((probe) => probed.get(probe) ?? []) : [];
       return [result, ...(stored.length === probes.length ? stored : await session.run(probes, { repeatable: true }))];
     };
     item.sent = {

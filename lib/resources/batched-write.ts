@@ -1,4 +1,4 @@
-import type { Script } from '../script/sh.ts';
+import { lines, type Script, sh } from '../script/sh.ts';
 import type { AnyResource, PriorChanges, Resource } from './contract.ts';
 
 /**
@@ -54,5 +54,32 @@ export function extendBatchable<State>(
   if (batchable !== undefined) batchables.set(copy, batchable);
   return copy;
 }
+
+/** Changes what a resource describes for a batch, if it can join one. */
+export function withBatchChanges<State>(
+  resource: Resource<State>,
+  change: (write: BatchedWrite, state: State, prior: PriorChanges) => BatchedWrite | undefined,
+): Resource<State> {
+  const batchable = batchables.get(resource);
+  if (batchable === undefined) return resource;
+  const describe = (state: State, prior: PriorChanges, earlier: readonly AnyResource[]): BatchedWrite | undefined => {
+    const write = batchable.describe(state, prior, earlier);
+    return write && change(write, state, prior);
+  };
+  batchables.set(resource, { ...batchable, describe });
+  return resource;
+}
+
+/** Joins checks for `isAsProbed` or `isConverged`. */
+export const allOf = (...checks: readonly (Script | undefined)[]): Script =>
+  lines(
+    sh`:`,
+    ...checks.flatMap((check) =>
+      check === undefined
+        ? []
+        : sh`{ ${check}
+} || exit`,
+    ),
+  );
 
 export const batchableOf = (resource: AnyResource): Batchable | undefined => batchables.get(resource);

@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
 import { joinProbes } from '../script/joined-probes.ts';
 import { lines } from '../script/sh.ts';
-import type { AnyResource, Resource, ResourceTraits } from './contract.ts';
+import { allOf, type BatchedWrite, batchableOf, withBatchedWrite } from './batched-write.ts';
+import type { AnyResource, PriorChanges, Resource, ResourceTraits } from './contract.ts';
 import { evidenceOf } from './evidence.ts';
 import { notesFrom, remarksOf } from './note-ids.ts';
 import { withQuery } from './query.ts';
@@ -12,7 +13,8 @@ export type Combined = Resource<readonly unknown[]>;
 
 /**
  * Presents resources as one. They are probed once and applied in order, so a part must cope with a state that was read
- * before the earlier parts were applied. The changes of a part with a label start with that label.
+ * before the earlier parts were applied. The changes of a part with a label start with that label. It can join a
+ * batch of writes if all parts can.
  */
 export function combine(
   kind: string,
@@ -30,7 +32,7 @@ export function combine(
     triggers,
     triggers.flatMap(({ paths }) => paths),
   );
-  return {
+  const combined: Combined = {
     ...kindWithTraits(kind, traits),
     id,
     probe: withQuery(
@@ -60,5 +62,26 @@ export function combine(
     },
     evidence,
     manages: Object.fromEntries(evidence.paths.map((path) => [`file ${path}`, evidence.digest])),
+  };
+  if (resources.some((resource) => batchableOf(resource) === undefined)) return combined;
+  return withBatchedWrite(combined, {
+    describe: (states: readonly unknown[], prior) => describeParts(resources, states, prior),
+  });
+}
+
+/** No part predicts its state, because all are applied from the states before the first. */
+function describeParts(
+  resources: readonly AnyResource[],
+  states: readonly unknown[],
+  prior: PriorChanges,
+): BatchedWrite<readonly unknown[]> | undefined {
+  const writes = resources.map((resource, i) => batchableOf(resource)?.describe(states[i], prior, []));
+  if (!writes.every((write) => write !== undefined)) return undefined;
+
+  const changing = writes.filter((_, i) => resources[i]?.diff(states[i], prior).length !== 0);
+  return {
+    isAsProbed: allOf(...writes.map(({ isAsProbed }) => isAsProbed), ...changing.map(({ isAsPrivate }) => isAsPrivate)),
+    isConverged: allOf(...changing.map(({ isConverged }) => isConverged)),
+    isAlone: changing.some(({ isAlone }) => isAlone === true),
   };
 }

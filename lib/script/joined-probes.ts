@@ -52,7 +52,7 @@ const joinedScript = batchable<{ readonly script: Script; readonly parts: readon
 interface MergedScripts {
   readonly script: Script;
   /** Returns the output of each script that has succeeded, by its text. */
-  outputs(out: Buffer): ReadonlyMap<string, Buffer | undefined>;
+  readonly outputs: (out: Buffer) => ReadonlyMap<string, Buffer | undefined>;
 }
 
 /** Joins scripts into one, in which those with the same text run once, and those of the same kind as their batch. */
@@ -63,6 +63,7 @@ export function mergeScripts(scripts: readonly Script[]): MergedScripts {
   const marker = createMarker();
   return {
     script: lines(
+      sh`:`,
       ...batches.map(
         ({ script }) => sh`(
 ${script}

@@ -80,7 +80,10 @@ export function ansibleJobAbsent(
   return {
     kind: 'ansibleJobAbsent',
     id: name,
-    probe: withQuery({ kind: 'fixed', output: 'yes' }, { script: printIfAbsent({ read, name }), parse: parseCondition }),
+    probe: withQuery(
+      { kind: 'fixed', output: 'yes' },
+      { script: printIfAbsent({ read, name }), parse: parseCondition },
+    ),
     diff: ({ satisfied }) =>
       satisfied ? [] : [takeoverChange({ path: `remove Ansible's job ${name} from ${place}` })],
     async apply(host) {

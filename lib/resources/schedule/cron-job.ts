@@ -4,9 +4,12 @@ import { omitUndefined } from '../../core/objects.ts';
 import { joinProbes } from '../../script/joined-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
+import { allOf, extendBatchable, withBatchChanges } from '../batched-write.ts';
 import { type Combined, combine } from '../combine.ts';
+import type { Resource } from '../contract.ts';
 import { execution, runWith } from '../exec-options.ts';
 import { absent } from '../files/absent.ts';
+import type { TextState } from '../files/edit.ts';
 import { file } from '../files/file.ts';
 import { rootFile } from '../files/ownership.ts';
 import { withFindings } from '../findings.ts';
@@ -15,7 +18,7 @@ import { unitSetting } from '../services/unit-name.ts';
 import { cronJobSubject } from '../subjects/subject.ts';
 import { type AnsibleJob, ansibleJobAbsent } from './ansible-job.ts';
 import { existingTable, replacedTable } from './existing-table.ts';
-import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader } from './job.ts';
+import { checkJob, checkJobName, checkRunnable, type JobOptions, jobHeader, whileUpToDate } from './job.ts';
 import { stoppingJob } from './stopping-job.ts';
 
 export interface CronJobOptions extends JobOptions {
@@ -41,13 +44,24 @@ function combineJob(
 ): Combined {
   const previous = { ...replaces, name: replaces?.name ?? name, user: replaces?.user ?? user };
   const subjects = [cronJobSubject(name, tablePath(name))];
+  const table: Resource<TextState> = (kind === 'cronJob' ? replacedTable : existingTable)(
+    tablePath(name),
+    previous.name,
+  );
+  const ansibleJob = ansibleJobAbsent(`${kind} ${name}`, previous);
   return combine(
     kind,
     name,
     [
-      { resource: (kind === 'cronJob' ? replacedTable : existingTable)(tablePath(name), previous.name) },
+      { resource: whileUpToDate(table) },
       ...parts,
-      { resource: ansibleJobAbsent(`${kind} ${name}`, previous) },
+      {
+        resource: whileUpToDate(
+          ansibleJob,
+          sh`[ "$(${ansibleJob.probe.script}
+)" = yes ]`,
+        ),
+      },
     ],
     kind === 'cronJob' ? { subjects } : { absentSubjects: subjects },
   );
@@ -142,20 +156,25 @@ function buildCronJob(name: string, options: CronJobOptions): Combined {
   const probe = withFindings(tableFile.probe, printObstacles(user), (obstacles) =>
     obstacles.map((obstacle) => describeObstacle(title, user, obstacle)),
   );
-  const table = { resource: { ...tableFile, probe } };
+  const table = { resource: extendBatchable(tableFile, { probe }) };
   const label = scriptPath(name);
   // The table never names a script that does not exist.
   const parts = isInline
     ? [table, { resource: absent(label), label }]
     : [{ resource: file(label, { ...rootFile, content: `${jobHeader}\n${command}\n` }), label }, table];
   const job = combineJob('cronJob', name, options, parts);
-  return {
-    ...job,
+  const checked = extendBatchable(job, {
     async apply(host, state, prior) {
       await checkRunnable(host, options, daemonCheck);
       await job.apply(host, state, prior);
     },
-  };
+  });
+  // No probe follows for a job that a batch passes over.
+  const hasNoObstacle = sh`[ -z "$({ ${printObstacles(user)}
+} 2>/dev/null)" ]`;
+  return withBatchChanges(checked, (write, states, prior) =>
+    job.diff(states, prior).length > 0 ? write : { ...write, isAsProbed: allOf(write.isAsProbed, hasNoObstacle) },
+  );
 }
 
 /**

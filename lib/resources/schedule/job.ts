@@ -2,7 +2,8 @@ import { badInput } from '../../core/errors.ts';
 import { isSecret } from '../../core/secret.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import type { Writer } from '../contract.ts';
+import { withBatchedWrite } from '../batched-write.ts';
+import type { Resource, Writer } from '../contract.ts';
 import { execution } from '../exec-options.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 
@@ -57,6 +58,10 @@ export function checkSeconds(title: string, option: string, value: number | unde
   if (value === undefined || (Number.isSafeInteger(value) && value >= minimum)) return;
   throw badInput(`${title}: ${option} is ${value}`, { fix: 'use a positive whole number of seconds' });
 }
+
+/** Lets a job join a batch while this part has nothing to do. The other parts must confirm the files that it examines. */
+export const whileUpToDate = <State>(part: Resource<State>, isAsProbed: Script = sh`:`): Resource<State> =>
+  withBatchedWrite(part, { describe: () => ({ isAsProbed, isAlone: true }) });
 
 /** Checks what an earlier resource may provide, and so can only be checked right before the job is written. */
 export async function checkRunnable(

@@ -1,5 +1,6 @@
 import type { Script } from '../../script/sh.ts';
 import { type StopOptions, stopOnFailure } from '../../script/stop-on-failure.ts';
+import { extendBatchable } from '../batched-write.ts';
 import type { Combined } from '../combine.ts';
 import type { PriorChanges } from '../contract.ts';
 import { queryOf } from '../query.ts';
@@ -25,7 +26,10 @@ export function stoppingJob(
       positions.map((position) => states[position]),
       prior,
     ).length > 0;
-  return { ...job, ...(asWritten.evidence && { evidence: asWritten.evidence }), probe: { ...job.probe, notifies } };
+  return extendBatchable(job, {
+    ...(asWritten.evidence && { evidence: asWritten.evidence }),
+    probe: { ...job.probe, notifies },
+  });
 }
 
 /** The order of a cron job's files depends on the length of its script. */

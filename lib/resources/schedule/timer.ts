@@ -3,6 +3,7 @@ import { type Fault, fault } from '../../core/faults.ts';
 import { getAtPath } from '../../core/objects.ts';
 import { joinProbes } from '../../script/joined-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
+import { extendBatchable, withBatchChanges } from '../batched-write.ts';
 import { type Combined, combine } from '../combine.ts';
 import type { AnyResource, Change, PriorChanges, Probe, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
@@ -17,7 +18,7 @@ import { unit } from '../services/unit.ts';
 import { unitDir } from '../services/unit-name.ts';
 import { timerSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { checkJob, checkJobName, checkRunnable, failedJobNoteId, jobHeader } from './job.ts';
+import { checkJob, checkJobName, checkRunnable, failedJobNoteId, jobHeader, whileUpToDate } from './job.ts';
 import { linkPath, reschedule, stampPath } from './reschedule.ts';
 import { stoppingJob } from './stopping-job.ts';
 import { checkCalendar, failedFinding, printFailure, printOverrides } from './timer-probes.ts';
@@ -47,26 +48,29 @@ function buildTimer(name: string, options: TimerOptions): Combined {
     refuse: (findings) => (findings.includes('calendar') ? calendarError(onCalendar) : foreignError(name, findings)),
   });
   const timerUnit = service(`${name}.timer`, { enabled: true, running: true });
-  const probe = withFindings(timerUnit.probe, joinProbes(printOverrides({ name }), printFailure({ name })), (findings, { sub }) =>
-    listNotes(name, findings, sub),
+  const probe = withFindings(
+    timerUnit.probe,
+    joinProbes(printOverrides({ name }), printFailure({ name })),
+    (findings, { sub }) => listNotes(name, findings, sub),
   );
   const timerFile = unit(`${name}.timer`, { content: units.timer });
   const job = combine(
     'timer',
     name,
     [
-      { resource: checks },
+      { resource: whileUpToDate(checks) },
       { resource: unit(`${name}.service`, { content: units.service }), label: `${name}.service` },
       { resource: timerFile, label: `${name}.timer` },
-      { resource: { ...timerUnit, probe } },
+      { resource: extendBatchable(timerUnit, { probe }) },
     ],
     { subjects: [timerSubject(name)] },
   );
   const changesTimer = ([, , state]: readonly unknown[], prior: PriorChanges): boolean =>
     getAtPath(state, ['load']) === 'loaded' && differs(timerFile, state, prior);
+  const isRescheduled = (state: readonly unknown[], prior: PriorChanges): boolean =>
+    getAtPath(state.at(-1), ['sub']) === 'elapsed' || changesTimer(state, prior);
 
-  return {
-    ...job,
+  const scheduled = extendBatchable(job, {
     diff: (state, prior) => [
       ...job.diff(state, prior),
       ...(every !== undefined && changesTimer(state, prior) ? [dueRun(every)] : []),
@@ -75,10 +79,13 @@ function buildTimer(name: string, options: TimerOptions): Combined {
       if (user !== undefined || shell !== undefined) await checkRunnable(host, options);
 
       const write = (): Promise<void> => job.apply(host, state, prior);
-      const hasEnded = getAtPath(state.at(-1), ['sub']) === 'elapsed';
-      await (hasEnded || changesTimer(state, prior) ? reschedule(host, timerUnit.id, onCalendar, write) : write());
+      await (isRescheduled(state, prior) ? reschedule(host, timerUnit.id, onCalendar, write) : write());
     },
-  };
+  });
+  // A new schedule must be loaded before the timer is started again.
+  return withBatchChanges(scheduled, (write, state, prior) =>
+    isRescheduled(state, prior) ? { ...write, isAlone: true } : write,
+  );
 }
 
 const differs = (part: AnyResource, state: unknown, prior: PriorChanges): boolean => part.diff(state, prior).length > 0;

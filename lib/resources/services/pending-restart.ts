@@ -1,6 +1,7 @@
 // Decides whether a running unit has loaded the current version of each resource that it depends on.
 
 import { createHash } from 'node:crypto';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { AnyResource, Ensurable, PriorChanges } from '../contract.ts';
 import { listResources } from '../ensurable.ts';
 import {
@@ -184,6 +185,31 @@ export function loadedVersions(
         ),
     );
   return new Map([...kept, ...own]);
+}
+
+/** Sets `$changed_at` like `modifiedAt`. */
+const defineReadTime = sh`read_time() {
+  changed_at=$(stat -c '%Y %y' "$@" 2>/dev/null | {
+    latest=0
+    while read -r seconds _ clock _; do
+      fraction=\${clock#*.}
+      [ "$seconds\${fraction%???}" -le "$latest" ] || latest=$seconds\${fraction%???}
+    done
+    echo "$latest"
+  })
+}`;
+
+/** Sets `$versions` to the `loadedVersions` of a start, in a batch whose earlier writes the state does not show. */
+export function readVersions(all: readonly Dependencies[]): Script {
+  const entries = all
+    .flatMap(({ items }) => items)
+    .flatMap((item) =>
+      listSources(item).map(({ key, paths, isOptional }) => {
+        const add = sh`versions=\${versions:+$versions }${`${key}:${shortHash(item.digest)}:`}$changed_at`;
+        return sh`read_time ${paths}; ${isOptional === true ? sh`[ "$changed_at" = 0 ] || ${add}` : add}`;
+      }),
+    );
+  return lines(defineReadTime, sh`versions=`, ...entries);
 }
 
 /** Returns the versions to record if the daemon rejects the reload of these dependencies. */

@@ -1,5 +1,7 @@
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
 import { fault, refuseFault } from '../../core/faults.ts';
+import { concurrentCheck } from '../../script/batch.ts';
+import { type SplitCommand, withSplit } from '../../script/postponed.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { statePath } from '../../script/state-dir.ts';
 import { stopOnFailure } from '../../script/stop-on-failure.ts';
@@ -13,12 +15,22 @@ import { crashCheck } from './crash-check.ts';
 import type { PendingAction } from './pending-restart.ts';
 import { reloadScript } from './reload.ts';
 import type { ServiceOptions } from './service-options.ts';
-import { formatLoaded, type ServiceState, type StartRecord, startRecordDir, startRecordPath } from './service-probe.ts';
+import {
+  formatLoaded,
+  isUp,
+  type ServiceState,
+  type StartRecord,
+  startRecordDir,
+  startRecordPath,
+} from './service-probe.ts';
 import { unmask } from './unit.ts';
+import { daemonReload, reloadGroup, startGroup } from './unit-batch.ts';
 import { journalCommand, printForeignConfigDir, selectUserManager } from './user-manager.ts';
 import { type Verification, writeMarker } from './verification.ts';
 
 interface RecordContent extends Pick<StartRecord, 'restartDigest' | 'reloadDigest' | 'loaded'> {
+  /** Sets `$versions` on the host, in place of `loaded`. */
+  readonly readLoaded: Script;
   /** Replaces `loaded` if the daemon rejects the reload. */
   readonly rejected: StartRecord['loaded'];
 }
@@ -41,6 +53,10 @@ export interface ServicePlan {
 /** Returns how the plan makes the unit load its configuration. A start counts as a restart. */
 export const loadingAction = ({ running, pending }: ServicePlan): PendingAction['action'] | undefined =>
   running === true ? 'restart' : pending?.action;
+
+/** Such a plan interrupts nothing, so the check for a crash can wait until its neighbors have been started. */
+export const onlyAdds = ({ masked, enabled, running, pending, validation }: ServicePlan): boolean =>
+  (masked ?? pending ?? validation) === undefined && enabled !== false && running !== false;
 
 export interface ServiceUpdate {
   readonly unit: string;
@@ -74,6 +90,7 @@ const foreignDirExitCode = 95;
 export async function applyService(host: Writer, update: ServiceUpdate): Promise<void> {
   const { unit } = update;
   const script = applyScript(update);
+  if (onlyAdds(update.plan)) withSplit(script, splitForBatch(update));
   const okCodes = [0, failureExitCode, rolledBackExitCode, rollbackFailedExitCode, oneshotExitCode, foreignDirExitCode];
   const timeout = timeoutSeconds + 2 * (update.stayUpSeconds ?? 0);
   const result = await host.run(script, { okCodes, timeout, what: `systemctl: ${unit}` });
@@ -230,12 +247,42 @@ function applyScript(update: ServiceUpdate): Script {
     action === 'reload' && validation !== undefined
       ? lines(sh`if [ -z "$rejection" ]; then`, discardCopies, sh`fi`)
       : sh``,
-    record === undefined ? sh`` : startRecordScript(statePath(startRecordPath(unit, user)), record),
+    record === undefined ? sh`` : startRecordScript(update, record, selectVersions(record)),
     action !== undefined && mustStayUp(update) ? stabilityCheck(unit, action === 'reload', stayUpSeconds) : sh``,
     validation === undefined ? sh`` : sh`printf '%s\n' "$warnings" | sed -n 's/^./warning &/p' >&3`,
     action === 'reload' ? printRejection : sh``,
     action === undefined ? sh`` : printStart,
   );
+}
+
+/** The form of `applyScript` for a service that `allowBatching` admits to a batch. */
+function splitForBatch(update: ServiceUpdate): SplitCommand {
+  const { unit, plan, state, record } = update;
+  // If systemd creates the link itself, its newer versions report every unit as outdated until the reload.
+  const enable = sh`SYSTEMCTL_INSTALL_CLIENT_SIDE=1 systemctl enable --no-reload -- ${state.id || unit}`;
+  const now = lines(
+    prelude(unit),
+    plan.enabled === true ? sh`${enable} || fail 'could not be enabled'` : sh``,
+    plan.running === true ? startScript(unit, 'start') : sh``,
+    record === undefined ? sh`` : startRecordScript(update, record, record.readLoaded),
+  );
+  // The start has reset the number of restarts.
+  const watch = lines(
+    defineFail(unit),
+    sh`rejection=`,
+    stabilityCheck(unit, false),
+    sh`first_restarts=\${restarts:+0}`,
+    printStart,
+  );
+  return {
+    now,
+    later: [
+      ...(plan.enabled === true ? [daemonReload] : []),
+      ...(plan.running === true ? [concurrentCheck(watch)] : []),
+    ],
+    // A unit that wants this one starts it only after the reload.
+    group: plan.running === true || isUp(state) ? startGroup : reloadGroup,
+  };
 }
 
 const printStart = sh`[ "$rejection" = exited ] ||
@@ -244,7 +291,7 @@ const printStart = sh`[ "$rejection" = exited ] ||
 const printRejection = sh`[ -z "$rejection" ] || { echo "$rejection_text"; print_reload_errors; } | sed 's/^/rejection /' >&3`;
 
 /** Defines `property` and `fail`, and sends all other output to a log. */
-export const prelude = (unit: string): Script => sh`
+const defineFail = (unit: string): Script => sh`
 log=$(mktemp) || exit
 trap 'rm -f "$log"' EXIT
 exec 3>&1 >"$log" 2>&1
@@ -252,7 +299,10 @@ property() { systemctl show --value -p "$1" -- ${unit} 2>/dev/null; }
 fail() {
   { printf '%s\n' "$1"; cat "$log"; journalctl -u ${unit} -n 20 --no-pager; } >&3 2>&1
   exit ${failureExitCode}
-}
+}`;
+
+/** Like `defineFail`, and loads the unit if it is outdated. */
+export const prelude = (unit: string): Script => sh`${defineFail(unit)}
 if [ "$(property NeedDaemonReload)" = yes ]; then
   systemctl daemon-reload || fail 'could not be loaded: daemon-reload failed'
 fi`;
@@ -294,13 +344,21 @@ const restartSocket = (unit: string): Script => sh`systemctl restart -- ${unit} 
  * Writes the start record. It precedes the stability check, which may fail, because the next run must know what this
  * invocation was started with. The invocation is `-` if the unit is not running.
  */
-function startRecordScript(path: Script, { restartDigest, reloadDigest, loaded, rejected }: RecordContent): Script {
+function startRecordScript(
+  { unit, user }: ServiceUpdate,
+  { restartDigest, reloadDigest }: RecordContent,
+  setVersions: Script,
+): Script {
+  const path = statePath(startRecordPath(unit, user));
   return sh`
-invocation=$(property InvocationID) versions=${formatLoaded(loaded)}
-[ -z "$rejection" ] || versions=${formatLoaded(rejected)}
+invocation=$(property InvocationID)
+${setVersions}
 mkdir -p ${statePath(startRecordDir)} && printf '%s %s %s\n%s\n' "\${invocation:--}" ${restartDigest} ${reloadDigest} "$versions" > ${path}.new &&
 mv -f ${path}.new ${path} || fail 'was updated, but its start record could not be written'`;
 }
+
+const selectVersions = ({ loaded, rejected }: RecordContent): Script => sh`versions=${formatLoaded(loaded)}
+[ -z "$rejection" ] || versions=${formatLoaded(rejected)}`;
 
 /** Checks that the unit stays active and is not restarted: for `seconds`, or else long enough to see an immediate crash. */
 export function stabilityCheck(unit: string, isReloaded: boolean, seconds?: number): Script {

@@ -19,10 +19,12 @@ import {
   findPendingAction,
   loadedVersions,
   type PendingAction,
+  readVersions,
   rejectedVersions,
   type UnitView,
 } from './pending-restart.ts';
 import { applyService, loadingAction, type ServicePlan, type ServiceUpdate } from './service-apply.ts';
+import { allowBatching } from './service-batch.ts';
 import { checkOptions, type ServiceOptions } from './service-options.ts';
 import { isUp, type ServiceState, serviceProbe, startRecordPath } from './service-probe.ts';
 import { cannotBeEnabled, type DeclaredService, listRemarks } from './service-remarks.ts';
@@ -113,7 +115,7 @@ export function serviceWithReload(
       records: [startRecordPath(unit, user), ...markers, ...backupDirs],
     })),
   };
-  return withExistence(self, isInUse);
+  return allowBatching(withExistence(self, isInUse), { unit, desired, dependencies, buildPlan });
 }
 
 const toManageSystemUnits = onlyRootCan("manage system units; for a unit of the login user, set the service's `user`");
@@ -180,6 +182,7 @@ function planRecord(
     restartDigest: restart.digest,
     reloadDigest: reload.digest,
     loaded,
+    readLoaded: readVersions([restart, reload]),
     rejected: rejectedVersions(loaded, reload),
   };
 }

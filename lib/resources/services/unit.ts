@@ -1,11 +1,11 @@
-import { badInput, commandFailed, refused } from '../../core/errors.ts';
+import { badInput } from '../../core/errors.ts';
 import { refuseFault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isSecret } from '../../core/secret.ts';
 import { findCurrentLine } from '../../core/stack.ts';
-import { warn } from '../../core/warning.ts';
-import { lines, type Script, sh } from '../../script/sh.ts';
-import type { Change, Probe, Resource, Writer } from '../contract.ts';
+import { type Script, sh } from '../../script/sh.ts';
+import { allOf, type BatchedWrite, batchableOf, withBatchedWrite } from '../batched-write.ts';
+import type { Change, PriorChanges, Probe, Resource } from '../contract.ts';
 import { file } from '../files/file.ts';
 import { rootFile } from '../files/ownership.ts';
 import type { FileState } from '../files/path-probe.ts';
@@ -19,10 +19,12 @@ import { readFields } from '../parse.ts';
 import { type Undoable, undoneBy } from '../rollback/undo.ts';
 import { kindWithTraits } from '../traits.ts';
 import { describeMissingUnit } from './service-remarks.ts';
-import { defineStartedSettings, hasStartedSettings, unrestartedFault } from './started-settings.ts';
+import { defineStartedSettings, unrestartedFault } from './started-settings.ts';
+import { hasProperties } from './unit-batch.ts';
 import { findIgnoredKeys, listUncommonKeys } from './unit-keys.ts';
+import { loadUnit } from './unit-load.ts';
 import { checkUnitName, loadableName, unitFileName, unitPath } from './unit-name.ts';
-import { printLoadState } from './unit-probe.ts';
+import { maskPaths, printLoadState } from './unit-probe.ts';
 
 export interface UnitOptions {
   /** For a file in the role's `templates/` directory, write `template('shop.service.ejs', {})`. */
@@ -112,7 +114,35 @@ export function unit(name: string, options: UnitOptions): Resource<UnitState> {
   };
   return isSecret(content)
     ? withOwnFaults(resource, [{ ...secretInPublicFile(path, secretFix), at: findCurrentLine() }])
-    : resource;
+    : allowBatching(resource, name, options, unitFile);
+}
+
+function allowBatching(
+  resource: Resource<UnitState>,
+  name: string,
+  { dropIn }: UnitOptions,
+  unitFile: Resource<FileState>,
+): Resource<UnitState> {
+  // The reload closes the listener of a changed socket, which must be opened at once.
+  if (name.endsWith('.socket')) return resource;
+
+  function describe(state: UnitState, prior: PriorChanges): BatchedWrite<UnitState> | undefined {
+    const write = batchableOf(unitFile)?.describe(state.file, prior, []);
+    const isChanged = unitFile.diff(state.file, prior).length > 0;
+    // The reload of any earlier unit would make one of its own unnecessary.
+    if (write === undefined || state.masked || (!isChanged && resource.diff(state, prior).length > 0)) return undefined;
+
+    // A changed drop-in is loaded in the same way in every state of its unit.
+    const properties = { LoadState: state.load, ...(!isChanged && { NeedDaemonReload: 'no' }) };
+    const isAsProbed = allOf(
+      write.isAsProbed,
+      isChanged ? write.isAsPrivate : undefined,
+      ...maskPaths(name).map((mask) => sh`[ ! -e ${mask} ] || [ -s ${mask} ]`),
+      isChanged && dropIn !== undefined ? undefined : hasProperties(loadableName(name), properties),
+    );
+    return { isAsProbed, isConverged: write.isConverged };
+  }
+  return withBatchedWrite(resource, { describe });
 }
 
 const reopening: Change = { path: 'open its new listener, if that changes', isDetail: true };
@@ -154,52 +184,12 @@ function unitProbe(name: string, unitFile: Resource<FileState>, keys: readonly s
   });
 }
 
-const withStartedSettings = (name: string, script: Script): Script =>
-  hasStartedSettings(name) ? lines(defineStartedSettings(), script) : sh``;
-
 /** Reports a daemon-reload that is pending after an interrupted run or a manual edit. */
 function reloadChanges({ load, outdated, isClosed }: UnitState, isNew: boolean): readonly Change[] {
   if (isClosed === true) return [{ path: 'open its new listener' }];
   if (isNew) return [{ path: 'reload systemd (unit is not loaded)' }];
   if (load === 'masked') return [{ path: 'reload systemd (unit is loaded as masked)' }];
   return outdated ? [{ path: 'reload systemd (loaded unit is outdated)' }] : [];
-}
-
-interface UnitToLoad {
-  readonly name: string;
-  readonly path: string;
-  readonly isNew: boolean;
-  /** Whether its file has just been written. */
-  readonly isChanged: boolean;
-}
-
-/** Loads the unit. systemd reads a new unit on first access, which avoids reloading all units and generators. */
-async function loadUnit(host: Writer, { name, path, isNew, isChanged }: UnitToLoad): Promise<void> {
-  const loadable = loadableName(name);
-  const isLoaded = isNew ? sh`[ "$(systemctl show --value -p LoadState -- ${loadable})" = loaded ]` : sh`false`;
-  const before = isNew ? sh`` : withStartedSettings(name, isChanged ? sh`remember_settings ${name} || exit` : sh``);
-  const after = sh`reopen_socket ${name} && forget_unchanged ${name} || exit`;
-  // systemd 247 colors its messages even in a pipe.
-  const script = sh`${before}
-${isLoaded} || { systemctl daemon-reload && systemctl show -p LoadState,LoadError -- ${loadable}; } || exit
-${before.text === '' ? sh`` : after}
-SYSTEMD_LOG_COLOR=0 systemd-analyze verify --man=no -- ${loadable} 2>&1 | grep -F ${`${path}:`} || :`;
-  const output = (await host.run(script, { what: 'systemctl daemon-reload' })).stdout.toString();
-  // An invalid value, or a key of a newer systemd, does not keep a unit from loading. Only an apply asks, because that takes long.
-  for (const line of output.split('\n').filter((each) => each.startsWith(path) && /ignoring/i.test(each)))
-    warn(line, 'unit-setting-ignored');
-  if (/^LoadState=masked$/m.test(output)) {
-    throw refused(`${name} is masked by its package`, {
-      fix: `use the unit that the package provides instead (see systemctl cat ${name} on the host)`,
-      touched: true,
-    });
-  }
-  if (!/^LoadState=(bad-setting|error)$/m.test(output)) return;
-  throw commandFailed(`systemd cannot load ${name}`, {
-    said: output.trim(),
-    fix: `correct ${path}; run systemd-analyze verify ${name} on the host to find the line`,
-    touched: true,
-  });
 }
 
 /** Removes both the runtime and the persistent mask. Each command only removes one of them. */

@@ -54,7 +54,7 @@ export interface ServicePlan {
 export const loadingAction = ({ running, pending }: ServicePlan): PendingAction['action'] | undefined =>
   running === true ? 'restart' : pending?.action;
 
-/** Such a plan interrupts nothing, so the check for a crash can wait until its neighbors have been started. */
+/** Such a plan interrupts nothing, so it can share a batch with its neighbors. */
 export const onlyAdds = ({ masked, enabled, running, pending, validation }: ServicePlan): boolean =>
   (masked ?? pending ?? validation) === undefined && enabled !== false && running !== false;
 
@@ -260,17 +260,20 @@ function splitForBatch(update: ServiceUpdate): SplitCommand {
   const { unit, plan, state, record } = update;
   // If systemd creates the link itself, its newer versions report every unit as outdated until the reload.
   const enable = sh`SYSTEMCTL_INSTALL_CLIENT_SIDE=1 systemctl enable --no-reload -- ${state.id || unit}`;
+  // What follows a service may depend on it, so only timers share their wait.
+  const isTimer = unit.endsWith('.timer');
   const now = lines(
     prelude(unit),
     plan.enabled === true ? sh`${enable} || fail 'could not be enabled'` : sh``,
     plan.running === true ? startScript(unit, 'start') : sh``,
     record === undefined ? sh`` : startRecordScript(update, record, record.readLoaded),
+    plan.running === true && !isTimer ? stabilityCheck(unit, false) : sh``,
   );
   // The start has reset the number of restarts.
   const watch = lines(
     defineFail(unit),
     sh`rejection=`,
-    stabilityCheck(unit, false),
+    isTimer ? stabilityCheck(unit, false) : sh`restarts=$(property NRestarts)`,
     sh`first_restarts=\${restarts:+0}`,
     printStart,
   );

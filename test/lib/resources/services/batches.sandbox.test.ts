@@ -113,14 +113,12 @@ test.each<[string, () => readonly AnyResource[]]>([
   expect(cost?.changes).toBeGreaterThan(0);
 });
 
-test('a service that crashes fails the host, after its neighbor has been started and reported', async () => {
+test('a service that crashes fails the host before its neighbor is written or started', async () => {
   const { observe, inBatches } = await openHost();
   const { log } = await observe(inBatches(), [...daemon('a', 1, '/bin/sh -c "sleep 0.1; exit 1"'), ...daemon('b')]);
   expect(log).toMatchObject([
     { id: 'a.service', status: 'changed' },
     { id: 'a', status: 'failed' },
-    { id: 'b.service', status: 'changed' },
-    { id: 'b', status: 'changed' },
     { code: 'CommandFailed', message: 'a exited right after starting', place: { resource: 'service a' } },
   ]);
 });

@@ -17,6 +17,13 @@ export interface Findings {
 const start = '--- findings\n';
 const end = '--- end of findings\n';
 
+/** The section with which the script of `withFindings` starts, for a batch of such probes. */
+export const printFindings = (script: Script): Script => sh`printf %s ${start}; ( ${script}
+) 2>/dev/null; printf '\n%s' ${end}`;
+
+/** Returns the output of `printFindings` for a script that prints these lines. */
+export const formatFindings = (findings: readonly string[]): string => `${start}${findings.join('\n')}\n${end}`;
+
 /**
  * Adds a read-only script to a probe, and the notes and faults that `describe` derives from its lines. A failure of the script is
  * ignored. The probe keeps its key, and still parses output without findings, such as that of `konverge/testing`.
@@ -27,8 +34,7 @@ export function withFindings<State extends object | undefined>(
   script: Script,
   describe: (findings: readonly string[], state: State) => readonly Remark[] = () => [],
 ): Probe<State | (State & Findings)> {
-  const section = sh`printf %s ${start}; ( ${script}
-) 2>/dev/null; printf '\n%s' ${end}`;
+  const section = printFindings(script);
   const extended = prepend(script.kind ? withParts(section, [start, script, `\n${end}`]) : section, probe);
   return {
     ...probe,

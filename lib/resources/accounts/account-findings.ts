@@ -8,11 +8,17 @@ import type { Remark } from '../note-ids.ts';
 import { getent, type UserEntry } from './entries.ts';
 import { firstRegularUid, type UserOptions } from './user-plan.ts';
 
-/** Prints `DATABASE NAME` for each of these accounts that comes from another NSS source than /etc, such as LDAP. */
+/** Prints findings for any number of users at once, each on a line `NAME:FINDING`. It runs in a subshell. */
+export type UserTable = (names: readonly string[]) => Script;
+
+/** Prints `DATABASE NAME` for each entry on stdin that comes from another NSS source than /etc, such as LDAP. */
+export const selectExternal = (database: 'passwd' | 'group'): Script =>
+  sh`awk -F : -v database=${database} 'BEGIN { while ((getline <("/etc/" database)) > 0) is_local[$1] }
+  NF && !($1 in is_local) { print database, $1 }'`;
+
+/** Like `selectExternal`, for the accounts with these names or ids. */
 export const printExternal = (database: 'passwd' | 'group', keys: readonly string[]): Script =>
-  sh`{ ${getent(database, keys)}; } | while IFS=: read -r name _; do
-  cut -d : -f 1 /etc/${database} | grep -qxF -- "$name" || printf '%s %s\n' ${database} "$name"
-done`;
+  keys.length === 0 ? sh`` : sh`{ ${getent(database, keys)}; } | ${selectExternal(database)}`;
 
 /** Refuses a change to the first of `names` that `printExternal` has found. */
 export function externalError(
@@ -27,14 +33,19 @@ export function externalError(
   });
 }
 
-/** Prints `no-shell`, `home-of-root` and `expired`, as far as they hold. */
-export const printObstacles = (name: string): Script => sh`
-entry=$(${getent('passwd', [name])}) && [ "$entry" ] || exit 0
-shell=\${entry##*:} home=\${entry%:*}; home=\${home##*:}
-[ -x "\${shell:-/bin/sh}" ] || echo no-shell
-[ "$(stat -L -c %u "$home")" != 0 ] || echo home-of-root
-expiry=$({ ${getent('shadow', [name])}; } | cut -d : -f 8)
-[ "\${expiry:-0}" -le 0 ] || [ $((expiry * 86400)) -gt "$(date +%s)" ] || echo expired`;
+/** Defines `belongs_to_root PATH`, which follows links. For root, it starts no process. */
+export const defineBelongsToRoot: Script = sh`belongs_to_root() {
+  if [ -O / ]; then [ -O "$1" ]; else [ "$(stat -L -c %u "$1")" = 0 ]; fi
+}`;
+
+/** Finds `no-shell`, `home-of-root` and `expired`, as far as they hold. */
+export const printObstacles: UserTable = (names) => sh`entries=$(${getent('passwd', names)}) && [ "$entries" ] || exit 0
+${defineBelongsToRoot}
+printf '%s\n' "$entries" | while IFS=: read -r name _ _ _ _ home shell; do
+  [ -x "\${shell:-/bin/sh}" ] || printf '%s:no-shell\n' "$name"
+  ! belongs_to_root "$home" || printf '%s:home-of-root\n' "$name"
+done
+{ ${getent('shadow', names)}; } | awk -F : -v now="$(date +%s)" '$8 > 0 && $8 * 86400 <= now { print $1 ":expired" }'`;
 
 export const deniesLogin = (shell: string): boolean => /\/(nologin|false)$/.test(shell);
 

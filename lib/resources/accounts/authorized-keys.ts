@@ -10,7 +10,6 @@ import { describeType, type PathState } from '../files/path-probe.ts';
 import { absolutePath, parentDir } from '../files/paths.ts';
 import { isPrivateFile, shownText } from '../files/privacy.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
-import { withFindings } from '../findings.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
 import { type Undo, undoneBy } from '../rollback/undo.ts';
 import { keySubject } from '../subjects/subject.ts';
@@ -34,7 +33,7 @@ import {
   parsePublicKey,
   parsePublicKeys,
 } from './public-keys.ts';
-import { isForOtherProgram, type KeyElsewhere, listIgnoredKeyFaults, printSshdFindings } from './sshd-findings.ts';
+import { isForOtherProgram, type KeyElsewhere, listIgnoredKeyFaults } from './sshd-findings.ts';
 
 export interface AuthorizedKeysOptions {
   /** Removes all other keys of the file. One in another file that sshd reads fails the host. */
@@ -129,7 +128,7 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
     }),
     id: path === undefined ? user : `${user}: ${path}`,
     probe: {
-      ...withFindings(keysProbe(user, path), printSshdFindings(user, path), (findings, state) => [
+      ...keysProbe({ name: user, path }, (findings, state) => [
         ...(rule.add.length === 0 || isForOtherProgram(path, findings) ? [] : listIgnoredKeyFaults(user, findings)),
         ...listRemainingKeyFaults(state, revocation),
       ]),

@@ -1,14 +1,15 @@
 import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
-import type { Probe, Resource } from '../contract.ts';
+import type { Resource } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
-import { findingsOf, withFindings } from '../findings.ts';
+import { findingsOf } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
-import { externalError, printExternal } from './account-findings.ts';
-import { type GroupInfo, groupInfo } from './entries.ts';
+import { externalError } from './account-findings.ts';
+import type { GroupInfo } from './entries.ts';
 import { describeKeptFiles, findFilesOf } from './group-files.ts';
+import { groupProbe } from './group-probe.ts';
 import { checkId, checkLocalName } from './names.ts';
 
 export interface GroupOptions {
@@ -85,6 +86,3 @@ export function groupAbsent(name: string): Resource<GroupInfo | undefined> {
     manages: settingsOf(`group ${name}`, { state: 'absent' }),
   };
 }
-
-const groupProbe = (name: string): Probe<GroupInfo | undefined> =>
-  withFindings(groupInfo(name), printExternal('group', [name]));

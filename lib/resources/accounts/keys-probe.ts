@@ -1,14 +1,19 @@
-import { type Script, sh } from '../../script/sh.ts';
+import { batchable, splitOutput } from '../../script/batch.ts';
+import { createMarker } from '../../script/marker.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import type { TextState } from '../files/edit.ts';
 import { type PathState, parsePathState } from '../files/path-probe.ts';
 import { statFormat } from '../files/path-script.ts';
 import { baseName, parentDir } from '../files/paths.ts';
 import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
+import { printFindings, withFindings } from '../findings.ts';
+import type { Remark } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
 import { getent, parseUserEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 import { type PublicKey, parsePublicKey } from './public-keys.ts';
+import { defineSshdFindings } from './sshd-findings.ts';
 
 export interface KeysState {
   readonly login: Login;
@@ -19,22 +24,54 @@ export interface KeysState {
   readonly file: TextState;
 }
 
-/**
- * Prints a line each for the login, the passwd entry and the home, then the directory and the file as `inspectPath`
- * does, then the content. The default path depends on the entry, so `inspectPath` itself cannot be used.
- */
-export function keysProbe(name: string, path: string | undefined): Probe<KeysState> {
-  const script = sh`
-${defineSafePath()}
+interface KeysQuery {
+  readonly name: string;
+  readonly path: string | undefined;
+}
+
+/** Reads a file of keys, with the findings of sshd-findings.sh. Such probes are combined when they share a round trip. */
+export function keysProbe(
+  query: KeysQuery,
+  describe: (findings: readonly string[], state: KeysState) => readonly Remark[],
+): Probe<KeysState> {
+  const { name, path } = query;
+  const script = lines(sh``, defineSafePath(), printLogin, readEntry(name), printKeysFile(path));
+  const findings = lines(defineSshdFindings(), readEntry(name), printSshdFindings(path));
+  const probe = withFindings({ script, parse: parseKeysState }, findings, describe);
+  return withQuery({ kind: 'authorizedKeys', name, path }, { ...probe, script: batched({ query, probe }) });
+}
+
+const batched = batchable<{ readonly query: KeysQuery; readonly probe: Probe<KeysState> }>(
+  ({ probe }) => probe.script,
+  (items) => {
+    const marker = createMarker();
+    const scripts = items.map(
+      ({ query: { name, path } }) => sh`( ${readEntry(name)}
+${printFindings(printSshdFindings(path))}
 ${printLogin}
-entry=$(${getent('passwd', [name])}) || exit
-printf '%s\n' "$entry"
+${printKeysFile(path)}
+); printf '%s%s;' ${marker} "$?"`,
+    );
+    return {
+      script: lines(defineSafePath(), defineSshdFindings(), sh`share_sshd_config 2>/dev/null`, ...scripts),
+      answers: (output) => splitOutput(output, marker, items.length),
+    };
+  },
+);
+
+const readEntry = (name: string): Script => sh`entry=$(${getent('passwd', [name])}) || exit`;
+
+const printSshdFindings = (path = ''): Script => sh`print_sshd_findings "$entry" ${path}`;
+
+/**
+ * Prints a line each for `$entry` and the home, then the directory and the file as `inspectPath` does, then the content.
+ * The default path depends on the entry, so `inspectPath` itself cannot be used.
+ */
+const printKeysFile = (path: string | undefined): Script => sh`printf '%s\n' "$entry"
 home=\${entry%:*}; home=\${home##*:}
 if [ -d "$home" ]; then echo home; else echo; fi
 ${path === undefined ? sh`[ "$home" ] || { echo absent; exit; }` : sh``}
 ${path === undefined ? inspect(sh`"\${home%/}/.ssh"`, 'authorized_keys') : inspect(sh`${parentDir(path)}`, baseName(path))}`;
-  return withQuery({ kind: 'authorizedKeys', name, path }, { script, parse: parseKeysState });
-}
 
 const inspect = (dir: Script, name: string): Script => sh`
 enter_dir ${dir} 2>/dev/null

@@ -2,14 +2,15 @@ import { fault } from '../../core/faults.ts';
 import { sh } from '../../script/sh.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
-import { findingsOf, withFindings } from '../findings.ts';
+import { findingsOf } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { membershipSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { externalError, printExternal } from './account-findings.ts';
+import { externalError } from './account-findings.ts';
 import { sudoLockoutError } from './lockout.ts';
 import { checkAccountName } from './names.ts';
-import { findGroup, type UserState, userProbe } from './user-plan.ts';
+import { findGroup, type UserState } from './user-plan.ts';
+import { userProbe } from './user-probe.ts';
 
 /**
  * Removes a user from a supplementary group, given by name or id. Neither needs to exist. Running processes keep the group.
@@ -38,9 +39,7 @@ export function membershipAbsent(user: string, group: string | number): Resource
     ...kindWithTraits('membershipAbsent', { absentSubjects: [subject] }),
     id: subject.name,
     needsRoot: onlyRootCan('manage groups'),
-    probe: withFindings(userProbe(user, [key], false), printExternal('group', [key]), (_, state) =>
-      isPrimary(state) ? [staysInGroup] : [],
-    ),
+    probe: userProbe({ name: user, groups: [key] }, (_, state) => (isPrimary(state) ? [staysInGroup] : [])),
     diff: (state) => groupsToLeave(state).map((name) => ({ path: `remove from group ${name}` })),
     refuse: (state) =>
       externalError('group', groupsToLeave(state), findingsOf(state)) ??

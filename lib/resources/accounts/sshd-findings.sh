@@ -1,5 +1,8 @@
 # shellcheck shell=sh
 # Compares a file of authorized keys with what sshd does for the user.
+#
+# The caller defines this function:
+#   belongs_to_root PATH
 
 # print_sshd_findings PASSWD_ENTRY FILE
 # FILE is empty for ~/.ssh/authorized_keys. It prints:
@@ -11,13 +14,11 @@
 #   disabled                    sshd accepts no keys.
 #   locked                      sshd refuses the user, whose password is locked.
 print_sshd_findings() {
-  local user="${1%%:*}" home="${1%:*}" uid config setting pattern scope is_read=
-  home=${home##*:}
+  [ "$1" ] || return 0
+  local user="${1%%:*}" uid="${1#*:*:}" home="${1%:*}" pattern expanded scope is_read=
+  uid=${uid%%:*} home=${home##*:}
   local managed="${2:-${home%/}/.ssh/authorized_keys}"
-  uid=$(id -u -- "$user") || return 0
-  config=$(print_sshd_config "$user"; list_connections | while read -r spec; do print_sshd_config "$user$spec"; done)
-  setting=$(printf '%s\n' "$config" | awk '$1 == "authorizedkeysfile" {
-    for (i = 2; i <= NF; i++) if (!seen[$i]++) printf "%s%s", (n++ ? " " : ""), $i }')
+  [ "$is_config_shared" ] || read_sshd_config "$user"
 
   # If sshd cannot tell, as without root, only its second default file is examined.
   if [ ! "$setting" ]; then
@@ -28,19 +29,47 @@ print_sshd_findings() {
   set -f
   for pattern in $setting; do
     case $pattern in *%[huU]* | [!/]*) scope=own ;; *) scope=shared ;; esac
-    examine_files "$scope" "$(expand_tokens "$pattern" "$user" "$uid" "$home")" "$managed" && is_read=1
+    expand_tokens "$pattern" "$user" "$uid" "$home"
+    examine_files "$scope" "$expanded" "$managed" && is_read=1
   done
   [ "$is_read" ] || printf 'unread %s\n' "$setting"
 
   case $config in *'pubkeyauthentication yes'*) ;; *'pubkeyauthentication no'*) echo disabled ;; esac
   if refuses_locked "$config" && getent shadow -- "$user" | grep -q '^[^:]*:!'; then echo locked; fi
   case $uid:$managed in [1-9]*:"${home%/}"/*)
-    # shellcheck disable=SC2012 # Only ls shows whether a directory has an ACL.
-    case $(ls -ldnL "$home" | awk '{ print $1, $3 }') in d???------[!+]0 | d???------.\ 0) printf 'closed %s\n' "$home" ;; esac ;;
+    # Only ls shows whether a directory has an ACL.
+    belongs_to_root "$home" && case $(ls -ldL "$home") in d???------[.\ ]*) printf 'closed %s\n' "$home" ;; esac ;;
   esac
   case $config in *'strictmodes yes'*) ;; *) return 0 ;; esac
   case $managed in "${home%/}"/*) is_safe_home "$user" "$uid" "$home" || printf 'unsafe %s\n' "$home" ;; esac
 }
+
+# read_sshd_config USER
+# Sets `config` to the user's settings for each kind of connection, and `setting` to the words of AuthorizedKeysFile.
+read_sshd_config() {
+  config=$(print_sshd_config "$1"; list_connections | while read -r spec; do print_sshd_config "$1$spec"; done)
+  setting=$(printf '%s\n' "$config" | awk '$1 == "authorizedkeysfile" {
+    for (i = 2; i <= NF; i++) if (!seen[$i]++) printf "%s%s", (n++ ? " " : ""), $i }')
+}
+
+# share_sshd_config
+# Reads the settings once for all later calls of print_sshd_findings, unless they may differ between users.
+share_sshd_config() {
+  if command -v sshd >/dev/null && may_match_users; then return 0; fi
+  read_sshd_config root
+  is_config_shared=1
+}
+
+# may_match_users
+# Fails if no Match line names a user or a group. The debug output of sshd lists each file that it includes.
+may_match_users() (
+  files=$(sshd -T -dd -C user=root 2>&1 | tr -d '\r' | sed -n 's/^debug2: load_server_config: filename //p')
+  [ "$files" ] || exit 0
+  printf '%s\n' "$files" | while IFS= read -r file; do
+    grep -qiE '^[^#]*match.*(user|group)' "$file"
+    [ $? -eq 1 ] || echo "$file"
+  done | grep -q .
+)
 
 # list_connections
 # For each Match line that depends on the connection, prints the part of `sshd -C` that meets it: `,addr=10.0.0.0`.
@@ -60,7 +89,7 @@ list_connections() {
 }
 
 # expand_tokens PATTERN USER UID HOME
-# Prints the absolute path for a word of AuthorizedKeysFile (sshd_config(5)).
+# Sets the caller's `expanded` to the absolute path for a word of AuthorizedKeysFile (sshd_config(5)).
 expand_tokens() {
   local pattern="$1" path=
   while :; do
@@ -70,19 +99,27 @@ expand_tokens() {
   done
   path=$path$pattern
   case $path in /*) ;; \~/*) path=$4/${path#??} ;; *) path=${4%/}/$path ;; esac
-  printf '%s\n' "$path"
+  expanded=$path
 }
 
 # examine_files SCOPE PATH MANAGED
 # Prints the keys in PATH, which may have wildcards. Succeeds if it leads to the file MANAGED, whose keys are left out.
-examine_files() (
-  IFS='' result=1 managed=$(readlink -f "$3" || echo "$3")
+examine_files() {
+  local IFS='' path result=1
   set +f
   for path in $2; do
-    if [ "$(readlink -f "$path" || echo "$path")" = "$managed" ]; then result=0; else print_keys "$1" "$path"; fi
+    if is_same_path "$path" "$3"; then result=0; else print_keys "$1" "$path"; fi
   done
-  exit "$result"
-)
+  return "$result"
+}
+
+# is_same_path PATH PATH
+# The file need not exist. Only a link can lead to a file with another name.
+is_same_path() {
+  [ "$1" != "$2" ] || return 0
+  [ "${1##*/}" = "${2##*/}" ] || [ -h "$1" ] || [ -h "$2" ] || return 1
+  [ "$(readlink -f "$1" || echo "$1")" = "$(readlink -f "$2" || echo "$2")" ]
+}
 
 # print_keys SCOPE PATH
 print_keys() {

@@ -1,14 +1,13 @@
 import { type Fault, fault } from '../../core/faults.ts';
-import { type Script, sh } from '../../script/sh.ts';
+import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
 import { findingsAfter } from '../findings.ts';
-import { getent } from './entries.ts';
+import { defineBelongsToRoot } from './account-findings.ts';
 
-const defineSshdFindings = shellFile(new URL('./sshd-findings.sh', import.meta.url));
+const defineFunctions = shellFile(new URL('./sshd-findings.sh', import.meta.url));
 
-/** Asks sshd about the keys of a user. Without `path`, the file is `~/.ssh/authorized_keys`. */
-export const printSshdFindings = (user: string, path = ''): Script => sh`${defineSshdFindings()}
-print_sshd_findings "$(${getent('passwd', [user])})" ${path}`;
+/** Defines the functions of sshd-findings.sh, and what they need. */
+export const defineSshdFindings = (): Script => lines(defineBelongsToRoot, defineFunctions());
 
 /** Succeeds if sshd would refuse the user with a locked password, also by key. */
 export const sshdRefusesLocked = (user: string): Script => sh`${defineSshdFindings()}

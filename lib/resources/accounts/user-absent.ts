@@ -7,13 +7,13 @@ import { evidenceOf, settingsOf } from '../evidence.ts';
 import { type ExitCodeErrors, runWithExitCodes } from '../exit-codes.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
-import { findingsAfter, findingsOf, withFindings } from '../findings.ts';
+import { findingsAfter, findingsOf } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { type Remark, withId } from '../note-ids.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { userSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { externalError, printExternal, printObstacles } from './account-findings.ts';
+import { externalError, printObstacles } from './account-findings.ts';
 import type { UserEntry } from './entries.ts';
 import {
   closedHomeOf,
@@ -25,11 +25,12 @@ import {
   printFormerFiles,
   retireFiles,
 } from './former-user.ts';
-import { describeKeptFiles, findFilesOf, printOwnGroup } from './group-files.ts';
+import { describeKeptFiles, findFilesOf, printOwnGroups } from './group-files.ts';
 import { loginFix } from './lockout.ts';
 import { checkLocalName } from './names.ts';
 import { refuseUntrusted } from './user.ts';
-import { type UserState, userProbe } from './user-plan.ts';
+import type { UserState } from './user-plan.ts';
+import { type UserQuery, userProbe } from './user-probe.ts';
 
 export interface UserAbsentOptions {
   /** Also removes the home directory and the mail spool. By default, a home in /home is closed: root, 0700. */
@@ -63,7 +64,7 @@ export function userAbsent(
     id: name,
     needsRoot: onlyRootCan('manage users'),
     probe: {
-      ...withFindings(userProbe(name, [], false), printFindings(name), (found, state) => [
+      ...userProbe(removalQuery(name), (found, state) => [
         ...(hasLostAccess(name, state) ? [describeDeferral(name, isBusy(state), endProcesses === false)] : []),
         ...withId('home-kept', removeHome && state.entry === undefined ? describeOrphanedHome(name, found) : []),
       ]),
@@ -120,16 +121,17 @@ export function userAbsent(
 const formerFilesOf = (state: UserState, removeHome: boolean): FormerFiles =>
   findFormerFiles(findingsOf(state), removeHome && state.entry !== undefined);
 
-const printFindings = (name: string): Script =>
-  lines(
-    printExternal('passwd', [name]),
+/** What the removal of a user needs to know. */
+export const removalQuery = (name: string): UserQuery => ({
+  name,
+  tables: [printObstacles, printOwnGroups],
+  own: lines(
     printFormerFiles(name),
     printClosedHome(name),
-    printObstacles(name),
-    printOwnGroup(name),
     defineListProcesses(name),
-    sh`list_processes | sed 's/^/process /'`,
-  );
+    sh`for pid in $(list_processes); do echo "process $pid"; done`,
+  ),
+});
 
 /** Plans contain these texts. */
 export const expiryPath = 'expire the account and remove it from its groups (it has running processes)';

@@ -7,18 +7,19 @@ import { absolutePath, baseName, parentDir } from '../files/paths.ts';
 import { removal } from '../files/removal.ts';
 import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
-import { type Findings, findingsOf, withFindings } from '../findings.ts';
+import { type Findings, findingsOf } from '../findings.ts';
 import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
 import { membershipSubject, userSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import { deniesLogin, describeObstacles, externalError, printExternal, printObstacles } from './account-findings.ts';
+import { deniesLogin, describeObstacles, externalError, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
 import { closedHomeOf, homeTimeout, openHome, printClosedHome } from './former-user.ts';
 import { loginFix, passwordLockoutError, printPasswordUses, sudoLockoutError } from './lockout.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, locksPassword, passwordChanges } from './password.ts';
-import { firstRegularUid, planUser, type UserOptions, type UserPlan, type UserState, userProbe } from './user-plan.ts';
+import { firstRegularUid, planUser, type UserOptions, type UserPlan, type UserState } from './user-plan.ts';
+import { userProbe } from './user-probe.ts';
 
 /** Where a user lives on a host. Under `--check`, the ids that the host has yet to choose are undefined. */
 export interface Account {
@@ -59,15 +60,14 @@ export function user(name: string, given: UserOptions = {}): UserResource {
     }),
     id: name,
     needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
-    probe: withFindings(
-      userProbe(name, groups, readsShadow),
-      lines(
-        printExternal('passwd', [name]),
-        printExternal('group', groups),
-        locked === true ? printPasswordUses(name) : sh``,
-        printClosedHome(name, options.home),
-        printObstacles(name),
-      ),
+    probe: userProbe(
+      {
+        name,
+        groups,
+        readsShadow,
+        tables: [printObstacles],
+        own: lines(locked === true ? printPasswordUses(name) : sh``, printClosedHome(name, options.home)),
+      },
       (findings, { entry }) => describeObstacles(entry, options, findings),
     ),
     diff: (state) => [

@@ -5,12 +5,13 @@ import type { Fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
-import { findFilesOf, printOwnGroup } from '../accounts/group-files.ts';
+import { printGroupFiles } from '../accounts/group-files.ts';
 import { type KeysState, listKeysInFile } from '../accounts/keys-probe.ts';
 import type { Login } from '../accounts/login.ts';
 import type { PublicKey } from '../accounts/public-keys.ts';
-import { takesGroup, userAbsent } from '../accounts/user-absent.ts';
+import { removalQuery, takesGroup, userAbsent } from '../accounts/user-absent.ts';
 import { findGroup, firstRegularUid, type UserState } from '../accounts/user-plan.ts';
+import { userProbe } from '../accounts/user-probe.ts';
 import { combine } from '../combine.ts';
 import type { AnyResource, Probe, Resource, Subject } from '../contract.ts';
 import { absent } from '../files/absent.ts';
@@ -154,9 +155,8 @@ owner=$(dpkg-query -S "$path") || owner=$(rpm -qf --qf '%{NAME}:' "$path") || ow
 
 export function userPresence(name: string): Probe<Presence> {
   const remover = userAbsent(name);
-  const printGroupFiles = sh`gid=$(${printOwnGroup(name)}) && [ "$gid" ] || exit 0
-${findFilesOf(sh`"\${gid#* }"`, sh`-user ${name}`)} | sed 's/^/group-file /'`;
-  const probe = withFindings(remover.probe, printGroupFiles);
+  const query = removalQuery(name);
+  const probe = userProbe({ ...query, tables: [...(query.tables ?? []), printGroupFiles] });
 
   return presenceBy({ ...remover, probe }, (state) => ({
     ...judgeUser(state),
@@ -176,13 +176,13 @@ function judgeUser(state: UserState): Presence {
 
 /** Tells whether the user exists, and otherwise whether the group of its name does. */
 export function userExistence(name: string): Probe<Presence> {
-  const probe = withFindings(userAbsent(name).probe, sh`[ -z "$(${getent('group', [name])})" ] || echo has-group`);
+  const probe = userProbe({ name, groups: [name] });
   return {
     script: probe.script,
     parse(out) {
       const state = probe.parse(out);
       if (state.entry !== undefined) return present();
-      return findingsOf(state).includes('has-group') ? { ...gone, hasGroup: true } : gone;
+      return findGroup(state, name) === undefined ? gone : { ...gone, hasGroup: true };
     },
   };
 }

@@ -7,7 +7,7 @@ import { batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
-import { subjectExists } from '../../resources/subjects/existence.ts';
+import { existenceIn } from '../../resources/subjects/existence.ts';
 import { type Presence, unknown } from '../../resources/subjects/presence.ts';
 import { existenceProbe, presenceProbe } from '../../resources/subjects/removal.ts';
 import { takesOver } from '../../resources/subjects/takeovers.ts';
@@ -89,12 +89,12 @@ export class HostRecord {
     const known: ProbedEntry[] = [];
     const toProbe: Entry[] = [];
     for (const [i, { resource, state, isOutdated = false }] of items.entries()) {
-      const exists = isOutdated ? undefined : subjectExists(resource, state);
+      const existenceOf = isOutdated ? undefined : existenceIn(resource, state);
       // The first item is applied without a check of its state, so an outdated one is worth a probe.
-      if (exists !== undefined || (i === 0 && isOutdated)) this.#reopenOrigin(resource);
+      if (existenceOf !== undefined || (i === 0 && isOutdated)) this.#reopenOrigin(resource);
 
       for (const entry of this.declarations.listAdditions(resource, declarer)) {
-        if (exists !== undefined) known.push({ entry, presence: { state: exists ? 'present' : 'absent' } });
+        if (existenceOf !== undefined) known.push({ entry, presence: existenceOf(entry) });
         else if (takesOver(resource, state)) known.push({ entry, presence: { state: 'present' } });
         else toProbe.push(entry);
       }

@@ -56,6 +56,19 @@ export function selectCandidates(call: EnsureCall, first: Item): readonly Item[]
   return candidates;
 }
 
+/** Whether the resource can join a batch, and is not the write of a path. */
+export function runsProgramInBatch({ resource }: Item): boolean {
+  const batchable = batchableOf(resource);
+  return batchable !== undefined && batchable.path === undefined;
+}
+
+/** Returns the items of the longest batch of programs that can start with this one. */
+export function selectNextPrograms(call: EnsureCall, first: Item): readonly Item[] {
+  const next = runsProgramInBatch(first) ? selectCandidates(call, first).slice(0, maxWrites) : [];
+  const end = next.findIndex((item) => !runsProgramInBatch(item));
+  return end === -1 ? next : next.slice(0, end);
+}
+
 function mayFollow(previous: AnyResource, next: AnyResource): boolean {
   const [wasBatchable, isBatchable] = [previous, next].map((resource) => batchableOf(resource) !== undefined);
   if (wasBatchable !== isBatchable) return false;

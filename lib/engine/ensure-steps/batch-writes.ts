@@ -30,7 +30,7 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
 
   const earlier = call.items.slice(positionOf(call, first), positionOf(call, last));
   const probes = [
-    ...new Set([...earlier, ...selectToReprobe(call, last)].map(({ resource }) => resource.probe.script)),
+    ...new Set([...earlier, ...selectToReprobe(call, last, true)].map(({ resource }) => resource.probe.script)),
   ];
   const steps = writes.flatMap((write) => write.steps);
   try {

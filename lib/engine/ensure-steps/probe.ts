@@ -5,6 +5,7 @@ import type { Script } from '../../script/sh.ts';
 import { declarationsOf } from '../host-declarations.ts';
 import { parseStates, resourceTitle } from '../results.ts';
 import { duringProbes } from '../waiting.ts';
+import { runsProgramInBatch, selectNextPrograms } from './batch-selection.ts';
 import {
   type EnsureCall,
   type EnsureContext,
@@ -78,15 +79,21 @@ function noteLeftovers(
   });
 }
 
-/** Returns the items from this one up to and including the next one that differs. */
-export function selectToReprobe(call: EnsureCall, item: Item): readonly Item[] {
+/**
+ * Returns the items from this one up to and including the next one that differs, and the batch of programs that may start
+ * there. With outdated states, such as those of keys whose users now exist, that batch would end after its first write.
+ */
+export function selectToReprobe(call: EnsureCall, item: Item, isBatched = item.sent !== undefined): readonly Item[] {
   const prior = priorAfter(call, item);
   const selected: Item[] = [];
   for (const later of itemsFrom(call, item)) {
     selected.push(later);
     if (later !== item && later.resource.diff(later.state, prior).length > 0) break;
   }
-  return selected;
+
+  // In a row of programs that are applied alone, each would be probed many times.
+  if (!isBatched && runsProgramInBatch(item)) return selected;
+  return [...new Set([...selected, ...selectNextPrograms(call, selected.at(-1) ?? item)])];
 }
 
 /** Marks the item and all later ones. Probes always start at the current item, so none is fresh after an outdated one. */

@@ -10,7 +10,7 @@ import type { Script } from '../../script/sh.ts';
 import { parseProbeResult } from '../results.ts';
 import { completeResult, listPostponed, type PostponedOutputs, runPostponed } from './batch-postponed.ts';
 import { silentSuccess } from './batch-recording.ts';
-import { selectWrites, type Write } from './batch-selection.ts';
+import { runsProgramInBatch, selectWrites, type Write } from './batch-selection.ts';
 import { type EnsureCall, type Item, itemsFrom, positionOf } from './call.ts';
 import { selectToReprobe } from './probe.ts';
 
@@ -40,18 +40,34 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
     const resultOf = new Map(sequence.steps.map((result, i) => [steps[i], result]));
     const due = listPostponed(commands.filter((command) => resultOf.get(command)?.code === 0));
     const answer = postpones ? await runPostponed(session, due, probes) : { ...sequence, outputs: undefined };
+    const probed = new Map(probes.map((probe, i) => [probe, answer.probes[i]]));
     storeResults(session, writes, {
       results: writes.map((write) => write.commands.flatMap((command) => resultOf.get(command) ?? [])),
-      probed: new Map(probes.map((probe, i) => [probe, answer.probes[i]])),
+      probed,
       probeError: answer.probeError,
       postponed: answer.outputs,
     });
+    refreshPassedOver(call, writes, probed);
   } catch (thrown) {
     const error = asKonvergeError(thrown);
     if (error.code !== 'ConnectionLost' && error.code !== 'TimedOut') throw error.with({ touched: true });
 
     const unfinished = await findFinishedWrites(call, writes);
     if (error.code === 'TimedOut') failWrite(session, unfinished ?? lastWrite, error.with({ touched: true }));
+  }
+}
+
+/** The host has confirmed only that these programs are up to date. Their notes and faults may depend on the writes. */
+function refreshPassedOver({ prior }: EnsureCall, writes: readonly Write[], probed: Answer['probed']): void {
+  const confirmed = writes.flatMap(({ item, states }) => (item.sent === undefined ? [] : [...states.keys()]));
+  for (const item of confirmed.filter((each) => each.sent === undefined && runsProgramInBatch(each))) {
+    const { resource } = item;
+    try {
+      const state = parseProbeResult(resource.probe, probed.get(resource.probe.script), resource.id);
+      if (resource.diff(state, prior).length === 0) item.state = state;
+    } catch {
+      // The confirmed state stays.
+    }
   }
 }
 

@@ -1,4 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
+import { memoizeWeakly } from '../../core/memoize.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Change, PriorChanges, Resource, RunProgress, Subject, Writer } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { atomicWrite } from '../files/atomic-write.ts';
@@ -12,10 +14,11 @@ import { isPrivateFile, shownText } from '../files/privacy.ts';
 import { fromByteString, insertLines, joinLines, splitLines, toByteString } from '../files/text-lines.ts';
 import { toActAs, toWrite } from '../needs-root.ts';
 import { type Undo, undoneBy } from '../rollback/undo.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { keySubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
-import type { UserEntry } from './entries.ts';
-import { type KeysState, keysProbe, sshDirectoryOf } from './keys-probe.ts';
+import { describeKeysWrite } from './keys-batch.ts';
+import { findKeysInHome, type KeysState, keysProbe, listKeysInFile } from './keys-probe.ts';
 import { checkAccountName } from './names.ts';
 import {
   keyInFileSetting,
@@ -69,7 +72,12 @@ export function authorizedKeys(
     ...settingsOf(`keys of ${resource.id}`, { ...grants, list }),
     ...Object.fromEntries(inFile.map((setting) => [setting, 'present'])),
   };
-  return { ...resource, evidence, manages };
+  const self = withExistence({ ...resource, evidence, manages }, (state, { details }) =>
+    fingerprintsInFile(state).has(details?.['fingerprint'] ?? ''),
+  );
+  return withBatchedWrite(self, {
+    describe: (state, _prior, earlier) => describeKeysWrite(user, path, state, earlier),
+  });
 }
 
 /**
@@ -100,6 +108,10 @@ interface KeyRule extends Pick<Revocation, 'isRevoked'> {
   readonly keeps: (key: PublicKey | undefined) => boolean;
 }
 
+const fingerprintsInFile = memoizeWeakly(
+  (state: KeysState) => new Set(listKeysInFile(state).map(({ fingerprint }) => fingerprint)),
+);
+
 const includesKey = (keys: readonly KeyId[], { fingerprint }: KeyId): boolean =>
   keys.some((key) => key.fingerprint === fingerprint);
 
@@ -117,7 +129,7 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
     rule.remove.length === 0 ? [] : listRemovableKeys(state, revocation, prior?.declared);
   const listOwnChanges = (state: KeysState): readonly Change[] => [
     ...keyChanges(editKeys(state, rule), isPrivateFile(state.file) || isPrivateDirectory(state.directory)),
-    ...(path === undefined && rule.add.length > 0 ? permissionChanges(state) : []),
+    ...(path === undefined && rule.add.length > 0 ? permissionChanges(user, state) : []),
   ];
 
   return {
@@ -149,14 +161,15 @@ function keysResource(kind: string, user: string, given: string | undefined, rul
       else await applyEdit(host, path, { edit: () => after, create: 0o644 }, state.file);
     },
     ...undoneBy((state: KeysState) => ({
-      ...undoKeys(path, state),
+      ...undoKeys(user, path, state),
       paths: [...new Set(listRemovable(state).map((key) => key.path))],
     })),
   };
 }
 
-function undoKeys(path: string | undefined, { entry, hasHome, directory: dir }: KeysState): Undo {
-  const file = path ?? (entry !== undefined && hasHome ? `${sshDirectoryOf(entry)}/authorized_keys` : undefined);
+function undoKeys(user: string, path: string | undefined, state: KeysState): Undo {
+  const { directory: dir } = state;
+  const file = path ?? findKeysInHome(user, state)?.file.path;
   if (file === undefined) return {};
   if (dir.type === 'directory')
     return { ownPaths: [file], ...(path === undefined && undoOwnership(parentDir(file), dir)) };
@@ -205,17 +218,18 @@ function keyChanges({ before, after, added, removed }: KeysEdit, isPrivate: bool
   return actions.map((path, index) => (index === 0 ? { path, text } : { path }));
 }
 
-const ownedBy = ({ uid, gid }: UserEntry, mode: number): Ownership => ({ mode, owner: `${uid}`, group: `${gid}` });
+function permissionChanges(user: string, state: KeysState): readonly Change[] {
+  const target = findKeysInHome(user, state);
+  if (target === undefined) return [];
 
-function permissionChanges({ entry, directory: dir, file }: KeysState): readonly Change[] {
-  const compare = (name: string, current: PathState, mode: number): readonly Change[] =>
-    entry === undefined || !('mode' in current)
-      ? []
-      : ownershipChanges(current, ownedBy(entry, mode)).map((change) => ({
-          ...change,
-          path: `${name} ${change.path}`,
-        }));
-  return [...compare('.ssh', dir, 0o700), ...compare('authorized_keys', file, 0o600)];
+  const compare = (name: string, current: PathState, desired: Ownership): readonly Change[] =>
+    'mode' in current
+      ? ownershipChanges(current, desired).map((change) => ({ ...change, path: `${name} ${change.path}` }))
+      : [];
+  return [
+    ...compare('.ssh', state.directory, target.directory.ownership),
+    ...compare('authorized_keys', state.file, target.file.ownership),
+  ];
 }
 
 function typeError(user: string, { file }: KeysState): KonvergeError | undefined {
@@ -251,14 +265,13 @@ async function writeInHome(
   content: Buffer,
   prior: PriorChanges,
 ): Promise<void> {
-  const { entry } = state;
-  if (entry === undefined || !state.hasHome) {
-    throw refused(entry === undefined ? `user ${user} does not exist` : `the home of ${user} does not exist`, {
+  const target = findKeysInHome(user, state);
+  if (target === undefined) {
+    throw refused(state.entry === undefined ? `user ${user} does not exist` : `the home of ${user} does not exist`, {
       fix: 'create it with user() before the keys, or correct the name',
     });
   }
-  const dir = sshDirectoryOf(entry);
-  const sshDir = directory(dir, ownedBy(entry, 0o700));
+  const sshDir = directory(target.directory.path, target.directory.ownership);
   if (sshDir.diff(state.directory, prior).length > 0) await sshDir.apply(host, state.directory, prior);
-  await atomicWrite(host, `${dir}/authorized_keys`, { content, ...ownedBy(entry, 0o600) });
+  await atomicWrite(host, target.file.path, { content, ...target.file.ownership });
 }

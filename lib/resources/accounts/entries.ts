@@ -37,6 +37,9 @@ else printf '%s\n' ${keys} | while IFS= read -r key; do
   key=$key awk -F: '$1 == ENVIRON["key"] || $3 "" == ENVIRON["key"] { print; exit }' /etc/${database} || exit
 done || exit; fi`;
 
+/** Sets `$entry` to the user's line of passwd(5), which is empty if there is no such user. */
+export const readEntry = (name: string): Script => sh`entry=$(${getent('passwd', [name])}) || exit`;
+
 export function parseUserEntry(line: string): UserEntry {
   const [, name = '', uid, gid, comment = '', home = '', shell = ''] =
     /^([^:]+):[^:]*:(\d+):(\d+):([^:]*):([^:]*):(.*)$/s.exec(line) ?? [];

@@ -1,5 +1,6 @@
 import { badInput } from '../../core/errors.ts';
 import { sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf, settingsOf } from '../evidence.ts';
 import { runWithExitCodes } from '../exit-codes.ts';
@@ -7,6 +8,7 @@ import { findingsOf } from '../findings.ts';
 import { onlyRootCan } from '../needs-root.ts';
 import { nonEmptyLines } from '../parse.ts';
 import { externalError } from './account-findings.ts';
+import { hasGid } from './as-probed.ts';
 import type { GroupInfo } from './entries.ts';
 import { describeKeptFiles, findFilesOf } from './group-files.ts';
 import { groupProbe } from './group-probe.ts';
@@ -31,7 +33,7 @@ export function group(name: string, { gid, system = false }: GroupOptions = {}):
   checkId(`group ${name}`, 'gid', gid);
 
   const idFlags = gid === undefined ? [] : ['-g', gid];
-  return {
+  const resource: Resource<GroupInfo | undefined> = {
     kind: 'group',
     id: name,
     needsRoot: onlyRootCan('manage groups'),
@@ -51,6 +53,10 @@ export function group(name: string, { gid, system = false }: GroupOptions = {}):
     evidence: evidenceOf({ name, gid }),
     manages: settingsOf(`group ${name}`, { state: 'present', gid }),
   };
+  return withBatchedWrite(resource, {
+    // A new gid also changes the entries of the group's users.
+    describe: (current) => ({ isAsProbed: hasGid(name, current), isAlone: current !== undefined }),
+  });
 }
 
 /**

@@ -3,6 +3,7 @@ import { createMarker } from '../../script/marker.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import type { Probe } from '../contract.ts';
 import type { TextState } from '../files/edit.ts';
+import type { Ownership } from '../files/ownership.ts';
 import { type PathState, parsePathState } from '../files/path-probe.ts';
 import { statFormat } from '../files/path-script.ts';
 import { baseName, parentDir } from '../files/paths.ts';
@@ -10,14 +11,17 @@ import { defineSafePath, reportUntrusted } from '../files/safe-path.ts';
 import { printFindings, withFindings } from '../findings.ts';
 import type { Remark } from '../note-ids.ts';
 import { withQuery } from '../query.ts';
-import { getent, parseUserEntry, type UserEntry } from './entries.ts';
+import { parseUserEntry, readEntry, type UserEntry } from './entries.ts';
 import { type Login, parseLogin, printLogin } from './login.ts';
 import { type PublicKey, parsePublicKey } from './public-keys.ts';
 import { defineSshdFindings } from './sshd-findings.ts';
+import type { NewUser } from './user-batch.ts';
 
 export interface KeysState {
   readonly login: Login;
   readonly entry: UserEntry | undefined;
+  /** Stands for `entry` while an earlier write of the same batch has yet to create the user. */
+  readonly newUser?: NewUser;
   readonly hasHome: boolean;
   /** The directory of the file. */
   readonly directory: PathState;
@@ -59,8 +63,6 @@ ${printKeysFile(path)}
   },
 );
 
-const readEntry = (name: string): Script => sh`entry=$(${getent('passwd', [name])}) || exit`;
-
 const printSshdFindings = (path = ''): Script => sh`print_sshd_findings "$entry" ${path}`;
 
 /**
@@ -100,4 +102,31 @@ function parseKeysState(out: Buffer): KeysState {
 export const listKeysInFile = ({ file }: KeysState): readonly PublicKey[] =>
   (file.content?.toString() ?? '').split('\n').flatMap((line) => parsePublicKey(line) ?? []);
 
-export const sshDirectoryOf = ({ home }: UserEntry): string => `${home.replace(/\/+$/, '')}/.ssh`;
+export const sshDirectoryOf = ({ home }: Pick<UserEntry, 'home'>): string => `${home.replace(/\/+$/, '')}/.ssh`;
+
+interface OwnedPath {
+  readonly path: string;
+  readonly ownership: Ownership;
+}
+
+interface KeysInHome {
+  readonly home: string;
+  readonly directory: OwnedPath;
+  readonly file: OwnedPath;
+}
+
+/** Returns the default place of the keys, as it must be, or undefined without the user or the home. */
+export function findKeysInHome(user: string, { entry, newUser, hasHome }: KeysState): KeysInHome | undefined {
+  const account = entry
+    ? { home: entry.home, owner: `${entry.uid}`, group: `${entry.gid}` }
+    : newUser && { ...newUser, owner: user };
+  if (account === undefined || !hasHome) return undefined;
+
+  const { home, owner, group } = account;
+  const path = sshDirectoryOf(account);
+  return {
+    home,
+    directory: { path, ownership: { mode: 0o700, owner, group } },
+    file: { path: `${path}/authorized_keys`, ownership: { mode: 0o600, owner, group } },
+  };
+}

@@ -1,5 +1,6 @@
 import { fault } from '../../core/faults.ts';
 import { sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { findingsOf } from '../findings.ts';
@@ -7,6 +8,7 @@ import { onlyRootCan } from '../needs-root.ts';
 import { membershipSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { externalError } from './account-findings.ts';
+import { hasGroups } from './as-probed.ts';
 import { sudoLockoutError } from './lockout.ts';
 import { checkAccountName } from './names.ts';
 import { findGroup, type UserState } from './user-plan.ts';
@@ -35,7 +37,7 @@ export function membershipAbsent(user: string, group: string | number): Resource
     message: `${user} stays in ${group}, which is the primary group`,
     fix: 'set another `group` with user()',
   });
-  return {
+  const resource: Resource<UserState> = {
     ...kindWithTraits('membershipAbsent', { absentSubjects: [subject] }),
     id: subject.name,
     needsRoot: onlyRootCan('manage groups'),
@@ -51,4 +53,11 @@ export function membershipAbsent(user: string, group: string | number): Resource
     evidence: evidenceOf({ absent: subject.name }),
     manages: { [`membership ${subject.name}`]: 'absent' },
   };
+  return withBatchedWrite(resource, {
+    describe: (state, _prior, earlier) =>
+      // The user's own write may have added it to this group.
+      earlier.some(({ kind, id }) => kind === 'user' && id === user)
+        ? undefined
+        : { isAsProbed: hasGroups(user, [key], state) },
+  });
 }

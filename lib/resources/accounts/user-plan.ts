@@ -47,6 +47,16 @@ const noHome = '/nonexistent';
 /** UID_MIN of login.defs(5) on all supported systems. */
 export const firstRegularUid = 1000;
 
+export const readsShadow = ({ password, passwordHash, locked, ageing }: UserOptions): boolean =>
+  (password ?? passwordHash ?? locked ?? ageing) !== undefined;
+
+/** Lists the names or ids of the primary group and the supplementary ones. */
+export const listGroupKeys = (name: string, { group, groups = [] }: UserOptions): readonly string[] =>
+  [group ?? name, ...groups].map(String);
+
+/** The home of a new user, on a host with the usual defaults. */
+export const predictHome = (name: string, { home }: UserOptions): string => home ?? `/home/${name}`;
+
 export const findGroup = ({ groups }: UserState, key: string | number): GroupInfo | undefined =>
   groups.find(({ name, gid }) => name === key || String(gid) === String(key));
 

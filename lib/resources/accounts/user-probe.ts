@@ -11,7 +11,7 @@ import { nonEmptyLines } from '../parse.ts';
 import { withQuery } from '../query.ts';
 import { printExternal, selectExternal, type UserTable } from './account-findings.ts';
 import { parseAgeing } from './ageing.ts';
-import { type GroupInfo, getent, parseGroupEntries, parseUserEntry } from './entries.ts';
+import { type GroupInfo, getent, parseGroupEntries, parseUserEntry, readEntry } from './entries.ts';
 import { parseLogin, printLogin } from './login.ts';
 import { indexEntries, nameOf } from './lookup.ts';
 import type { UserState } from './user-plan.ts';
@@ -46,7 +46,7 @@ export function userProbe(
 /** Prints a line each for the login, the passwd entry, the home and the shadow entry, followed by group entries. */
 const printUser = ({ name, groups = [], readsShadow = false }: UserQuery): Script => sh`
 ${printLogin}
-entry=$(${getent('passwd', [name])}) || exit
+${readEntry(name)}
 printf '%s\n' "$entry"
 ${printHome}
 ${readsShadow ? sh`shadow=$(${getent('shadow', [name])}); printf '%s\n' "$shadow"` : sh`echo`}
@@ -162,8 +162,8 @@ function indexGroups(
     ({ user }) => user,
   );
 
-  return (user, ownGid, lines) => {
-    const asked = lines.flatMap((line) => askedByLine.get(line) ?? []);
+  return (user, ownGid, entries) => {
+    const asked = entries.flatMap((line) => askedByLine.get(line) ?? []);
     const related = new Set([
       ...[ownGid, ...asked.map(({ gid }) => gid)].flatMap((gid) => byGid.get(String(gid)) ?? []),
       ...(byUser.get(user) ?? []).map(({ group }) => group),

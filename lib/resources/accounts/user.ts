@@ -9,16 +9,28 @@ import { defineSafePath, safePathErrors } from '../files/safe-path.ts';
 import { restoreLabel } from '../files/selinux.ts';
 import { type Findings, findingsOf } from '../findings.ts';
 import { onlyRootCan, onlyRootCanRead } from '../needs-root.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { membershipSubject, userSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
 import { deniesLogin, describeObstacles, externalError, printObstacles } from './account-findings.ts';
 import { ageingChanges, applyAgeing, checkAgeing } from './ageing.ts';
 import { type UserEntry, userInfo } from './entries.ts';
+import { findUserSubject } from './existence.ts';
 import { closedHomeOf, homeTimeout, openHome, printClosedHome } from './former-user.ts';
 import { loginFix, passwordLockoutError, printPasswordUses, sudoLockoutError } from './lockout.ts';
 import { checkAccountName, checkId, checkLocalName } from './names.ts';
 import { applyPassword, checkPassword, locksPassword, passwordChanges } from './password.ts';
-import { firstRegularUid, planUser, type UserOptions, type UserPlan, type UserState } from './user-plan.ts';
+import { withBatchedUser } from './user-batch.ts';
+import {
+  firstRegularUid,
+  listGroupKeys,
+  planUser,
+  predictHome,
+  readsShadow,
+  type UserOptions,
+  type UserPlan,
+  type UserState,
+} from './user-plan.ts';
 import { userProbe } from './user-probe.ts';
 
 /** Where a user lives on a host. Under `--check`, the ids that the host has yet to choose are undefined. */
@@ -43,28 +55,26 @@ export interface UserResource extends Resource<UserState> {
  */
 export function user(name: string, given: UserOptions = {}): UserResource {
   const options = checkOptions(name, given);
-  const { password, passwordHash, keepPassword: _, ...visible } = options;
+  const { password: _password, passwordHash: _hash, keepPassword: _keep, ...visible } = options;
   const { uid, group, home, shell, comment, locked } = options;
   const exactGroups = options.exactGroups === true ? options.groups?.join(',') : undefined;
 
-  const groups = [group ?? name, ...(options.groups ?? [])].map(String);
   const memberships = (options.groups ?? []).map((key) => membershipSubject(name, key));
   const excludes = ({ type, details: { user: member } = {} }: Subject): boolean =>
     options.exactGroups === true && type === 'membership' && member === name;
-  const readsShadow = (password ?? passwordHash ?? locked ?? options.ageing) !== undefined;
 
-  return {
+  const resource: UserResource = {
     ...kindWithTraits('user', {
       subjects: [...(name === 'root' ? [] : [userSubject(name)]), ...memberships],
       excludes,
     }),
     id: name,
-    needsRoot: (readsShadow ? onlyRootCanRead : onlyRootCan)('manage users'),
+    needsRoot: (readsShadow(options) ? onlyRootCanRead : onlyRootCan)('manage users'),
     probe: userProbe(
       {
         name,
-        groups,
-        readsShadow,
+        groups: listGroupKeys(name, options),
+        readsShadow: readsShadow(options),
         tables: [printObstacles],
         own: lines(locked === true ? printPasswordUses(name) : sh``, printClosedHome(name, options.home)),
       },
@@ -99,6 +109,8 @@ export function user(name: string, given: UserOptions = {}): UserResource {
     },
     account: accountProbe(name, options),
   };
+  withExistence(resource, findUserSubject);
+  return withBatchedUser(resource, name, options);
 }
 
 /** Returns the home that `userAbsent` has closed, if the user has that name or declares that home. */
@@ -159,10 +171,11 @@ function noteOldHome(host: Writer, { entry, hasHome }: UserState, { home, moveHo
   );
 }
 
-function accountProbe(name: string, { home, uid, group }: UserOptions): Probe<Account> {
+function accountProbe(name: string, options: UserOptions): Probe<Account> {
+  const { home, uid, group } = options;
   const info = userInfo(name);
   const predict = (current: UserEntry | undefined): Account => ({
-    home: home ?? current?.home ?? `/home/${name}`,
+    home: home ?? current?.home ?? predictHome(name, options),
     uid: uid ?? current?.uid,
     gid: typeof group === 'number' ? group : current?.gid,
   });

@@ -5,6 +5,7 @@ import type { Fault } from '../../core/faults.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { getent } from '../accounts/entries.ts';
+import { findUser } from '../accounts/existence.ts';
 import { printGroupFiles } from '../accounts/group-files.ts';
 import { type KeysState, listKeysInFile } from '../accounts/keys-probe.ts';
 import type { Login } from '../accounts/login.ts';
@@ -177,14 +178,7 @@ function judgeUser(state: UserState): Presence {
 /** Tells whether the user exists, and otherwise whether the group of its name does. */
 export function userExistence(name: string): Probe<Presence> {
   const probe = userProbe({ name, groups: [name] });
-  return {
-    script: probe.script,
-    parse(out) {
-      const state = probe.parse(out);
-      if (state.entry !== undefined) return present();
-      return findGroup(state, name) === undefined ? gone : { ...gone, hasGroup: true };
-    },
-  };
+  return { script: probe.script, parse: (out) => findUser(probe.parse(out), name) };
 }
 
 export function judgeMembership(

@@ -15,6 +15,9 @@ export function batchingSession(host: Machine, shell: Shell = 'dash'): Session {
     async run(scripts, options = {}) {
       const commands = options.repeatable === true ? [] : scripts.slice(0, 1);
       const results = await plain.run(commands, options);
+      for (const stream of ['stdout', 'stderr'] as const)
+        for (const line of results[0]?.[stream].toString().match(/.+/g) ?? []) options.onLine?.(line, stream);
+
       let calls = 0;
       const probed = await runBatched(scripts.slice(commands.length), (batch) => {
         calls += 1;

@@ -115,7 +115,9 @@ printf 'HostKey /srv/host\nInclude /srv/*.conf\n' >/etc/ssh/sshd_config; echo '#
     for (const part of ['can still log in', 'others can write', 'only root can enter', 'refusing to follow'])
       expect(text).toContain(part);
 
-    await host.sh(sh`cp /srv/users.conf /srv/before; printf 'Match Group bob\nPubkeyAuthentication no\n' >/srv/users.conf`);
+    await host.sh(
+      sh`cp /srv/users.conf /srv/before; printf 'Match Group bob\nPubkeyAuthentication no\n' >/srv/users.conf`,
+    );
     expect((await compare(host, shell, resources)).text.match(/keys of \w+, because Pubkey/g)).toEqual([
       'keys of bob, because Pubkey',
     ]);

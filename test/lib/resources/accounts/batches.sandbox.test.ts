@@ -1,0 +1,193 @@
+// A batch of accounts must have the events, the result and the record of single writes.
+
+import { expect, it, onTestFinished, vi } from 'vitest';
+import { HostSession } from '../../../../lib/connection/host-session.ts';
+import { interrupted } from '../../../../lib/core/errors.ts';
+import * as k from '../../../../lib/index.ts';
+import { getFinalChecks } from '../../../../lib/resources/final-checks.ts';
+import { publicKey } from '../../../support/public-key.ts';
+import { ensure } from '../../engine/local-ensure.ts';
+import { createProject, role } from '../../engine/undeclared/project.ts';
+import { type Machine, machine } from '../machine.ts';
+import { batchingSession } from './batching-session.ts';
+
+vi.setConfig({ testTimeout: 120_000 });
+
+const { sh, user, group } = k;
+const names = ['al', 'bo', 'cy'];
+const keys = (name: string, options = {}) => k.authorizedKeys(name, [publicKey(name)], options);
+const withKey = (name: string, options = {}) => [user(name, options), keys(name)];
+const records = '/var/lib/konverge/records/playbooks';
+const hash = '$6$salt$hash';
+
+const printState = sh`cat /etc/passwd /etc/group; cut -d : -f 1,2,4- /etc/shadow
+find /home /srv -mindepth 1 -printf '%p %m %u:%g\n' | sort; grep -r ssh-ed25519 /home /srv | sort`;
+
+interface Scenario {
+  readonly prepare?: k.Script;
+  readonly resources: () => readonly k.AnyResource[];
+  readonly trips: number;
+  readonly error?: string;
+}
+
+const scenarios: Record<string, Scenario> = {
+  'each user before its key': {
+    resources: () => [
+      ...withKey('al', { passwordHash: hash, ageing: { max: 9 } }),
+      ...withKey('bo', { home: '/srv/bo', group: 'users' }),
+      ...withKey('cy', { group: 100 }),
+    ],
+    trips: 2,
+  },
+  'groups, then users, then keys': {
+    resources: () => [
+      ...['ops', 'bo'].map((name) => group(name)),
+      ...names.map((name) => user(name, { groups: ['ops'] })),
+      ...names.map((name) => keys(name)),
+    ],
+    trips: 3,
+  },
+  'a file between the users and their keys': {
+    resources: () => [
+      ...names.map((name) => user(name)),
+      k.file('/srv/a', { content: '' }),
+      ...names.map((name) => keys(name)),
+    ],
+    trips: 4,
+  },
+  'changes to existing accounts': {
+    prepare: sh`for name in ${names}; do useradd -m -G adm -p '*' $name; done; install -d /home/cy/.ssh`,
+    resources: () => [
+      user('al', { shell: '/bin/bash', groups: ['users'] }),
+      user('bo', { groups: ['adm'], exactGroups: true, passwordHash: '*' }),
+      group('adm'),
+      k.membershipAbsent('cy', 'adm'),
+      user('cy', { locked: true }),
+      keys('cy'),
+      keys('al', { path: '/srv/keys' }),
+    ],
+    trips: 2,
+  },
+  'other defaults of useradd, and a key in /etc/skel': {
+    prepare: sh`useradd -D -b /srv; mkdir /etc/skel/.ssh; echo ${publicKey('skel')} >/etc/skel/.ssh/authorized_keys`,
+    resources: () => [...withKey('al'), ...withKey('bo', { home: '/home/bo' })],
+    trips: 5,
+  },
+  'a file of keys that two users share, and a new uid after the keys': {
+    prepare: sh`useradd -m al; useradd -m bo`,
+    resources: () => [
+      ...['al', 'bo'].map((name) => keys(name, { path: '/srv/keys' })),
+      keys('al'),
+      user('al', { uid: 4600 }),
+    ],
+    trips: 4,
+  },
+  'a uid that an earlier user has taken': {
+    resources: () => [...withKey('al', { uid: 4600 }), ...withKey('bo', { uid: 4600 }), user('cy')],
+    trips: 2,
+    error: 'uid 4600 belongs to another user',
+  },
+  'keys of a user without a home': {
+    resources: () => [user('al'), ...withKey('bo', { createHome: false }), user('cy')],
+    trips: 2,
+    error: 'the home of bo does not exist',
+  },
+};
+
+it.each(Object.entries(scenarios))('%s', async (_, { prepare = sh`:`, resources, trips, error }) => {
+  onTestFinished(() => getFinalChecks().clear());
+  const observe = async (isBatched: boolean) => {
+    const host = await machine();
+    await host.sh(prepare);
+    const session = batchingSession(host);
+    const log = await ensure(isBatched ? session : { ...session, runSequence: undefined }, resources());
+    return { log, state: await host.sh(printState), trips: session.trips };
+  };
+  const [batched, single] = await Promise.all([observe(true), observe(false)]);
+
+  expect(batched).toEqual({ ...single, trips });
+  expect(batched.log.at(-1).message).toBe(error);
+});
+
+/** Returns a function that runs a role. With `steps`, the host gets no further command after so many steps of a batch. */
+async function playbookOn(host: Machine) {
+  await host.sh(sh`mkdir -p ${records}; mount -t tmpfs tmpfs ${records}`);
+  const session = batchingSession(host);
+  const run = await createProject();
+  onTestFinished(() => void vi.restoreAllMocks());
+
+  return (resources: readonly k.AnyResource[], steps?: number) => {
+    let isKilled = false;
+    vi.spyOn(HostSession.prototype, 'lock').mockResolvedValue();
+    vi.spyOn(HostSession.prototype, 'run').mockImplementation((...args) =>
+      isKilled ? Promise.reject(interrupted('killed')) : session.run(...args),
+    );
+    if (steps !== undefined)
+      vi.spyOn(HostSession.prototype, 'runSequence').mockImplementationOnce(async (all) => {
+        await session.runSequence?.(all.slice(0, steps), []);
+        isKilled = true;
+        throw interrupted('killed');
+      });
+    return run([role('accounts', resources)]).finally(() => vi.restoreAllMocks());
+  };
+}
+
+async function readOrigins(host: Machine) {
+  const { entries } = JSON.parse(await host.sh(sh`cat ${records}/*.json`));
+  return entries
+    .map(
+      ({ type, name, origin, foundGroup }) =>
+        `${type} ${name.replace(/^SHA\S+ /, '')} ${origin}${foundGroup ? ' with a group' : ''}`,
+    )
+    .toSorted();
+}
+
+it.each([1, 3, 4, 9])('a run that is killed after %i steps of a batch can be repeated', async (steps) => {
+  const host = await machine();
+  await host.sh(sh`useradd -m -G adm old; groupadd bo`);
+  const run = await playbookOn(host);
+  const declare = () => {
+    const accounts = [
+      ...withKey('al', { passwordHash: hash }),
+      ...withKey('bo'),
+      user('old', { groups: ['adm', 'users'] }),
+    ];
+    const handlers = accounts.map((of, i) =>
+      k.onChange(`handler${i}`, { of: [of], run: sh`echo ${i} >>/srv/handled` }),
+    );
+    return [...accounts, ...handlers];
+  };
+  await expect(run(declare(), steps)).rejects.toThrow('killed');
+  expect(await host.sh(sh`id -Gn old`)).toBe('old adm');
+
+  expect(await run(declare())).toMatchObject({ exitCode: 0, failures: [] });
+  expect(await host.sh(sh`xargs </srv/handled; grep ^al: /etc/shadow | cut -d : -f 2`)).toBe(`0 1 2 3 4\n${hash}`);
+  expect(await readOrigins(host)).toEqual([
+    'key of al created',
+    'key of bo created',
+    'membership old in adm found',
+    'membership old in users created',
+    'user al created',
+    'user bo created with a group',
+    'user old found',
+  ]);
+});
+
+it('keys that are up to date have the faults that an earlier write of the batch has caused', async () => {
+  const host = await machine();
+  await host.sh(sh`mkdir /run/sshd; chmod 755 /home; ssh-keygen -q -t ed25519 -N '' -f /srv/host
+printf 'HostKey /srv/host\nUsePAM yes\nMatch Group adm\nPubkeyAuthentication no\n' >/etc/ssh/sshd_config`);
+  const run = await playbookOn(host);
+  expect(await run(withKey('al'))).toMatchObject({ failures: [] });
+  expect(await run([...withKey('al', { groups: ['adm'] }), user('bo')])).toMatchObject({
+    failures: [{ error: { message: expect.stringContaining('PubkeyAuthentication is off') } }],
+  });
+});
+
+it('records what an earlier resource of the call has brought', async () => {
+  const host = await machine();
+  await host.sh(sh`mkdir /etc/skel/.ssh; echo ${publicKey('al')} >/etc/skel/.ssh/authorized_keys`);
+  const run = await playbookOn(host);
+  expect(await run([group('al'), ...withKey('al')])).toMatchObject({ exitCode: 0 });
+  expect(await readOrigins(host)).toEqual(['key of al found', 'user al created with a group']);
+});

@@ -1,7 +1,7 @@
 // The checks with which a batch of writes confirms the state of an account. They are never shown.
 
 import { hash } from 'node:crypto';
-import { lines, type Script, sh } from '../../script/sh.ts';
+import { type Script, sh } from '../../script/sh.ts';
 import { type GroupInfo, getent, readEntry, type UserEntry } from './entries.ts';
 import { findGroup, type UserState } from './user-plan.ts';
 
@@ -45,12 +45,3 @@ export function hasShadow(user: string, { password, ageing: { min, max, warn, in
   const sum = hash('sha256', `${[password, min, max, warn, inactive].join(':')}\n`);
   return sh`case $({ ${getent('shadow', [user])}; } | cut -d : -f 2,4-7 | sha256sum) in ${sum}*) ;; *) false ;; esac`;
 }
-
-/** Exits 0 if all the checks do. */
-export const allOf = (...checks: readonly Script[]): Script =>
-  lines(
-    ...checks.map(
-      (check) => sh`{ ${check}
-} || exit`,
-    ),
-  );

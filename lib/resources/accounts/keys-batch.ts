@@ -2,12 +2,12 @@
 
 import { hash } from 'node:crypto';
 import { type Script, sh } from '../../script/sh.ts';
-import type { BatchedWrite } from '../batched-write.ts';
+import { allOf, type BatchedWrite } from '../batched-write.ts';
 import type { AnyResource } from '../contract.ts';
 import { hasState } from '../files/as-probed.ts';
 import { hasOwnership } from '../files/ownership.ts';
 import { parentDir } from '../files/paths.ts';
-import { allOf, hasEntry } from './as-probed.ts';
+import { hasEntry } from './as-probed.ts';
 import { readEntry } from './entries.ts';
 import { findKeysInHome, type KeysState } from './keys-probe.ts';
 import { type NewUser, predictUser } from './user-batch.ts';

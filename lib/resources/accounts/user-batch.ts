@@ -1,10 +1,10 @@
 // Decides whether the commands of a user can share a round trip with those of its neighbors.
 
 import { type Script, sh } from '../../script/sh.ts';
-import { type BatchedWrite, withBatchedWrite } from '../batched-write.ts';
+import { allOf, type BatchedWrite, withBatchedWrite } from '../batched-write.ts';
 import type { AnyResource, Resource } from '../contract.ts';
 import { findingsOf } from '../findings.ts';
-import { allOf, hasEntry, hasGroupCount, hasGroups, hasShadow } from './as-probed.ts';
+import { hasEntry, hasGroupCount, hasGroups, hasShadow } from './as-probed.ts';
 import { closedHomeOf, printClosedHome } from './former-user.ts';
 import { listGroupKeys, planUser, predictHome, readsShadow, type UserOptions, type UserState } from './user-plan.ts';
 import { printHome } from './user-probe.ts';

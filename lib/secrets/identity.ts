@@ -6,6 +6,7 @@ import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { type Secret, secret } from '../core/secret.ts';
 import { type DecodedText, requireText } from '../core/text.ts';
+import { quote } from '../script/sh.ts';
 
 export type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -27,7 +28,7 @@ export function findIdentities(env: Environment): readonly Secret<string>[] {
   if (statSync(file, { throwIfNoEntry: false }) !== undefined) return readIdentities(file);
   const isConfigured = file === env['KONVERGE_AGE_IDENTITY_FILE'];
   throw badInput(isConfigured ? `${file} (KONVERGE_AGE_IDENTITY_FILE) does not exist` : 'no age identity was found', {
-    fix: `save your identity as ${file} (mode 600), export KONVERGE_AGE_IDENTITY, or create one with \`npx konverge secrets keygen\``,
+    fix: `save your identity as ${file} (mode 600), export KONVERGE_AGE_IDENTITY, or create one with \`npx konverge secrets keygen${isConfigured ? ` ${quote(file)}` : ''}\``,
   });
 }
 

@@ -25,13 +25,13 @@ export interface CpuTime {
 const sum = (all: readonly number[]): number => all.reduce((total, each) => total + each, 0);
 
 /** Includes the processes and child cgroups that have ended. A slice exists only after its first use. */
-function cgroupSeconds(...path: readonly string[]): number {
+export function cgroupSeconds(...path: readonly string[]): number {
   const file = join(...path, 'cpu.stat');
   return existsSync(file) ? Number(/^usage_usec (\d+)/.exec(readFileSync(file, 'utf8'))?.[1]) / 1e6 : 0;
 }
 
 /** Returns the CPU time of this process's children that have ended: `cutime` and `cstime` of proc_pid_stat(5). */
-function childSeconds(): number {
+export function childSeconds(): number {
   const fromState = readFileSync('/proc/self/stat', 'utf8').replace(/^.*\) /, '');
   return sum(fromState.split(' ').slice(13, 15).map(Number)) / 100;
 }

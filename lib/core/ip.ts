@@ -68,6 +68,15 @@ export function networkContains(network: string, address: string): boolean {
   return parsed.match(first, Number(length));
 }
 
+/** Returns a digit for the family, and the bits of the prefix. Two networks overlap if one's result starts with the other's. */
+export function networkBits(network: string): string | undefined {
+  const [base = '', length] = network.split('/');
+  const bits = parse(base)
+    ?.toByteArray()
+    .map((byte) => byte.toString(2).padStart(8, '0'));
+  return bits && `${familyOf(base) === 'IPv4' ? 0 : 1}${bits.join('').slice(0, Number(length))}`;
+}
+
 export function networksOverlap(a: string, b: string): boolean {
   const [first, second] = [parseNetwork(a), parseNetwork(b)];
   if (first === undefined || second === undefined) return false;

@@ -1,6 +1,7 @@
 // Neither ufw nor firewalld can be asked what it does with a packet, so this file compares their rules. Pure.
 
 import { familyOf, networkContains, networksOverlap, parseNetwork } from '../../core/ip.ts';
+import { listRelated } from './overlap.ts';
 import {
   type Action,
   anywhere,
@@ -63,8 +64,13 @@ function intersect(entry: Entry, traffic: Traffic): readonly Entry[] {
 
 /** Lists the entries that decide some of this traffic, each reduced to that part. */
 export function listDeciding(entries: readonly Entry[], traffic: Traffic): readonly Entry[] {
-  const parts = entries.flatMap((entry) => intersect(entry, traffic));
-  return parts.filter((part, i) => !parts.some((other, j) => j < i && !other.isNarrowed && includes(other, part)));
+  const parts = listRelated(entries, traffic).flatMap((entry) => intersect(entry, traffic));
+  return parts.filter((part) => {
+    const first = listRelated(parts, part).find(
+      (other) => other === part || (!other.isNarrowed && includes(other, part)),
+    );
+    return first === part;
+  });
 }
 
 /** A narrowed entry may or may not apply to the login, so it counts only if it blocks. */
@@ -127,10 +133,10 @@ export function describeUnlimited(entries: readonly Entry[], rule: Rule): readon
 export function describeOverridden(entries: readonly Entry[], rule: Rule): readonly string[] {
   if (rule.action === undefined || rule.action === 'allow') return [];
   // A rule that blocks one source is meant to override the wider rules.
-  const exceptions = rule.from === undefined ? listExceptions(entries, rule) : [];
+  const exceptions = new Set(rule.from === undefined ? listExceptions(entries, rule) : []);
   const isBlocked = (part: Entry): boolean => listDeciding(entries, part).every(({ action }) => action !== 'allow');
   return entries
-    .filter((entry) => exceptions.includes(entry) || (entry.action === 'allow' && includes(rule, entry)))
+    .filter((entry) => exceptions.has(entry) || (entry.action === 'allow' && includes(rule, entry)))
     .filter((entry) => intersect(entry, rule).some(isBlocked))
     .map(
       ({ label }) => `this rule overrides ${label}; to admit only some sources, use firewallRuleAbsent() in its place`,

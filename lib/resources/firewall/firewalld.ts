@@ -1,9 +1,11 @@
 // A rule that allows any source is a port of the zone. Every other one is a rich rule: firewalld.richlanguage(5).
 
 import { familyOf } from '../../core/ip.ts';
+import { memoize, memoizeWeakly } from '../../core/memoize.ts';
 import { admitsLogin, allTraffic, type Entry, includes, listDeciding, toEntries } from './effect.ts';
 import { type Edit, listConfigurations, toSteps } from './firewalld-edits.ts';
 import { emptyZone, type FirewalldState, type RichRule, verbs, type Zone } from './firewalld-zones.ts';
+import { listRelated } from './overlap.ts';
 import { type Plan, withoutLimit } from './plan.ts';
 import {
   type Action,
@@ -26,17 +28,31 @@ function formatRichRule(rule: Traffic, action: Action): string {
 export function planFirewalld(state: FirewalldState, rule: Rule, login: LoginConnection | undefined): Plan {
   const name = rule.zone ?? state.defaultZone;
   const configurations = listConfigurations(state, name);
-  const steps = configurations.flatMap((each) => toSteps(each, listEdits(each.zone, rule, state.isActive)));
-  const zones = state.isActive ? state.runtime : state.permanent;
-  const zone = zones.get(name) ?? emptyZone(name);
-  const others = [...zones.values()].filter((other) => other !== zone);
+  const steps = configurations.flatMap((each) => toSteps(each, listEdits(narrow(each.zone, rule), rule, state.isActive)));
+  const { zone, others, entries } = viewsOf(state)(name);
   return {
     steps,
     endsLogin: login !== undefined && configurations.some((each) => endsLogin(each.zone, rule, login)),
-    entries: [...others.flatMap(listSourceEntries), ...listEntries(zone)],
+    entries,
     notes: rule.action === undefined ? [] : describeUnusedZone(state, zone, others, rule),
   };
 }
+
+/** Returns a zone that is in effect, the other zones, and what decides the zone's traffic. */
+const viewsOf = memoizeWeakly((state: FirewalldState) =>
+  memoize((name: string) => {
+    const zones = state.isActive ? state.runtime : state.permanent;
+    const zone = zones.get(name) ?? emptyZone(name);
+    const others = [...zones.values()].filter((other) => other !== zone);
+    return { zone, others, entries: [...others.flatMap(listSourceEntries), ...listEntries(zone)] };
+  }),
+);
+
+const narrow = (zone: Zone, rule: Rule): Zone => ({
+  ...zone,
+  ports: listRelated(zone.ports, rule),
+  rules: listRelated(zone.rules, rule),
+});
 
 /** Lists a zone's entries in the order in which they apply. */
 export function listEntries({ name, ports, rules, services, target }: Zone): readonly Entry[] {

@@ -12,6 +12,7 @@ import {
   type Entry,
   type Exception,
 } from './effect.ts';
+import { listRelated } from './overlap.ts';
 import type { Plan } from './plan.ts';
 import { anywhere, formatRuleId, type Rule } from './rule.ts';
 import type { Firewall, FirewallState } from './state.ts';
@@ -24,7 +25,8 @@ export function listRuleRemarks(
 ): readonly Remark[] {
   if (firewall === undefined || plan === undefined || plan.steps.length > 0) return [];
   const isActive = state[firewall]?.isActive !== false;
-  const entries = [...state.published, ...plan.entries];
+  const related = listRelated(plan.entries, rule);
+  const entries = [...listRelated(state.published, rule), ...related];
   const forRule = (id: string, texts: readonly string[]): readonly Remark[] =>
     withId(
       id,
@@ -43,9 +45,9 @@ export function listRuleRemarks(
       const defeating = parts.find(({ entry }) => isActive && defeats(entry, rule, state));
       return defeating === undefined
         ? forRule('firewall-exception', [text])
-        : [toFault(defeating, rule, state, entries)];
+        : [toFault(defeating, rule, state, [...state.published, ...plan.entries])];
     }),
-    ...forRule('firewall-rule-overridden', describeOverridden(plan.entries, rule)),
+    ...forRule('firewall-rule-overridden', describeOverridden(related, rule)),
     ...forRule('firewall-wider-rule', describeWider(entries, rule)),
   ];
 }

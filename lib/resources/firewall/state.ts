@@ -1,6 +1,7 @@
 // The probe that all firewall resources share, and the choice between ufw and firewalld.
 
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
+import { memoizeWeakly } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { sections } from '../../script/sections.ts';
 import { sh } from '../../script/sh.ts';
@@ -110,12 +111,14 @@ const sharedScript = batchable<object>(
   (probes) => ({ script: firewallSections.script, answers: (output) => probes.map(() => output) }),
 );
 
+const parseShared = memoizeWeakly(firewallSections.parse);
+
 export const firewallProbe = (
   listRemarks: (state: FirewallState) => readonly Remark[] = () => [],
 ): Probe<FirewallState> =>
   withQuery(
     { kind: 'firewall' },
-    { script: sharedScript({}), key, parse: firewallSections.parse, ...notesFrom(listRemarks) },
+    { script: sharedScript({}), key, parse: parseShared, ...notesFrom(listRemarks) },
   );
 
 /** @throws BadInput */

@@ -1,6 +1,7 @@
 // Reads ufw's rules from its files, because the program is slow to start and lists nothing while it is inactive.
 
 import { familyOf } from '../../core/ip.ts';
+import { memoizeWeakly } from '../../core/memoize.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import {
   admitsLogin,
@@ -13,6 +14,7 @@ import {
   toPolicyEntries,
 } from './effect.ts';
 import { beforeUfwProbe, parseIptables } from './iptables.ts';
+import { listRelated } from './overlap.ts';
 import { type Plan, type Step, withoutLimit } from './plan.ts';
 import { ufwIsActive } from './programs.ts';
 import {
@@ -123,11 +125,18 @@ function formatEnd(address: string, ports: string, application: string): string 
 /** `limit` admits a client unless it connects too often. */
 const toAction = (action: string): Action => (action === 'deny' || action === 'reject' ? action : 'allow');
 
+const filters = ({ hasIpv6 }: UfwState, from: string): boolean => hasIpv6 || familyOf(from) === 'IPv4';
+
+const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] => rules.flatMap(({ entries }) => entries);
+
+const listEntries = memoizeWeakly((state: UfwState): readonly Entry[] => [
+  ...state.before,
+  ...[...entriesOf(state.rules), ...state.policy].filter(({ from }) => filters(state, from)),
+]);
+
 /** ufw keeps a rule for any source once for each IP family. */
 export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | undefined): Plan {
-  const isFiltered = (from: string): boolean => state.hasIpv6 || familyOf(from) === 'IPv4';
-  const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] =>
-    rules.flatMap(({ entries }) => entries).filter(({ from }) => isFiltered(from));
+  const isFiltered = (from: string): boolean => filters(state, from);
   const sources = rule.from === undefined ? sourcesOf(rule).filter(isFiltered) : [rule.from];
 
   const isOurs = (other: UfwRule): boolean =>
@@ -135,9 +144,10 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
     other.protocol === rule.protocol &&
     other.ports === formatPortRange(rule, ':') &&
     sources.includes(other.from);
-  const found = state.rules.filter(isOurs);
+  const related = listRelated(state.rules, rule);
+  const found = related.filter(isOurs);
 
-  const others = [...entriesOf(state.rules.filter((other) => !isOurs(other))), ...state.policy];
+  const others = [...entriesOf(related.filter((other) => !isOurs(other) && isFiltered(other.from))), ...state.policy];
   const removesAccess = rule.action === undefined && found.some(({ action }) => toAction(action) === 'allow');
   const keepsLimit =
     rule.action === 'allow' && rule.endsLimit !== true && found.some(({ action }) => action === 'limit');
@@ -147,19 +157,20 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
     ),
   );
 
-  const isAbove = (other: UfwRule, i: number): boolean =>
-    state.rules.slice(i + 1).some((own) => isOurs(own) && familyOf(own.from) === familyOf(other.from));
-  const above = state.rules.filter((other, i) => isAbove(other, i) && isFiltered(other.from));
+  const places = found.map((own) => ({ family: familyOf(own.from), index: related.indexOf(own) }));
+  const isAbove = ({ from }: UfwRule, i: number): boolean =>
+    places.some(({ family, index }) => i < index && family === familyOf(from));
+  const above = related.filter((other, i) => isAbove(other, i) && isFiltered(other.from));
 
   return {
     steps: listSteps(
       keepsLimit ? { ...rule, isLimited: true } : rule,
       found,
       isComplete,
-      listMoves(rule, sources, above, found),
+      listMoves(state, rule, sources, above, found),
     ),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
-    entries: [...state.before, ...entriesOf(state.rules), ...state.policy.filter(({ from }) => isFiltered(from))],
+    entries: listEntries(state),
     notes: sources.every(isFiltered) ? [] : ['ufw does not filter IPv6 on this host; see IPV6 in /etc/default/ufw'],
   };
 }
@@ -175,12 +186,12 @@ interface Move {
  * its owner's decision.
  */
 function listMoves(
+  state: UfwState,
   rule: Rule,
   sources: readonly string[],
   above: readonly UfwRule[],
   found: readonly UfwRule[],
 ): readonly Move[] {
-  const entriesOf = (rules: readonly UfwRule[]): readonly Entry[] => rules.flatMap(({ entries }) => entries);
   const admitting = listDeciding(entriesOf(above), rule).filter(({ action }) => action === 'allow');
   if (!sources.every((from) => admitting.some((entry) => entry.from === from))) return [];
   if (listExceptions(entriesOf(above), rule).length === 0) return [{ from: rule.from ?? 'any', place: ['prepend'] }];
@@ -193,16 +204,18 @@ function listMoves(
       entries.some((each) => each.action === 'allow' && covers(each, rule)),
     );
 
-    const before = rules.slice(0, index + 1);
-    const isReached = listDeciding(entriesOf(before), rule).some(
-      ({ label }) => label === rules[index]?.entries[0]?.label,
+    const wide = rules[index];
+    const isReached = listDeciding(entriesOf(rules.slice(0, index + 1)), rule).some(
+      ({ label }) => label === wide?.entries[0]?.label,
     );
+    if (wide === undefined || !isReached || listExceptions(entriesOf(rules.slice(index)), rule).length > 0) return [];
 
-    const position = findPosition(before, rule);
-    if (position === undefined || !isReached) return [];
-    return listExceptions(entriesOf(rules.slice(index)), rule).length > 0
-      ? []
-      : { from, place: ['insert', `${position}`] };
+    const before = state.rules.slice(0, state.rules.indexOf(wide) + 1);
+    const position = findPosition(
+      before.filter((other) => familyOf(other.from) === familyOf(from)),
+      rule,
+    );
+    return position === undefined ? [] : { from, place: ['insert', `${position}`] };
   });
 }
 

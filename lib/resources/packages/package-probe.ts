@@ -1,3 +1,4 @@
+import { memoizeWeakly } from '../../core/memoize.ts';
 import { batchable } from '../../script/batch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { shellFile } from '../../script/shell-file.ts';
@@ -172,6 +173,20 @@ echo ${dnfConfMarker}
 if [ "$manager" = dnf ] && [ -r /etc/dnf/dnf.conf ]; then cat /etc/dnf/dnf.conf; fi`;
 
 export function parsePackageState(out: Buffer, planName?: string): PackageState {
+  const { manager, packages, planRows, ...lists } = parseShared(out);
+  if (planName === undefined) return { manager, packages };
+
+  const rows = planRows.get(planName) ?? [];
+  return { manager, packages, ...lists, ...(rows.length > 0 && { plan: parsePlan(rows) }) };
+}
+
+interface SharedOutput extends Omit<PackageState, 'plan'> {
+  /** By the name of the plan. */
+  readonly planRows: ReadonlyMap<string, readonly string[]>;
+}
+
+/** The probes of a batch all get the same output. */
+const parseShared = memoizeWeakly((out: Buffer): SharedOutput => {
   const text = out.toString();
   const end = text.indexOf(`\n${dnfConfMarker}\n`);
   const [head = '', ...plans] = text.slice(0, end).split('\nplan ');
@@ -179,6 +194,7 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
   const manager = parseManager(managerName);
   const isExcluded = parseDnfExcludes(text.slice(end + dnfConfMarker.length + 2));
 
+  const allRows = new Set(rows);
   const table = rows.map((row) => row.split('\t'));
   const packages = table.flatMap(([name = '', version, status, last, ...virtual]) => {
     if (version === undefined || status === undefined || last === undefined) return [];
@@ -188,13 +204,16 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
       // A package with pending triggers is usable.
       status: status.startsWith('triggers-') ? 'installed' : status,
       held: manager === 'apt' ? last === 'hold' : isExcluded(withoutRpmArchitecture(name)),
-      newer: rows.includes(`newer ${name}`),
+      newer: allRows.has(`newer ${name}`),
       provides: [name, ...(manager === 'apt' ? virtual : last.trim().split(' '))],
     };
   });
-  if (planName === undefined) return { manager, packages };
 
-  const planRows = plans.map((plan) => plan.split('\n')).find(([name]) => name === planName) ?? [];
+  // Of two plans with the same name, the first counts.
+  const planRows = plans.toReversed().map((plan) => {
+    const [name = '', ...own] = plan.split('\n');
+    return [name, own] as const;
+  });
   const unpurged = table.flatMap(([name = '', , status]) => (status === 'config-files' ? [name] : []));
   const blocked = table.flatMap(([name = '', , status = '', want]) =>
     want === 'hold' && uninstalledStates.includes(status) ? [name] : [],
@@ -204,12 +223,12 @@ export function parsePackageState(out: Buffer, planName?: string): PackageState 
   return {
     manager,
     packages,
+    planRows: new Map(planRows),
     ...(automatic.length > 0 && { automatic }),
     ...(blocked.length > 0 && { blocked }),
-    ...(planRows.length > 1 && { plan: parsePlan(planRows) }),
     ...(unpurged.length > 0 && { unpurged }),
   };
-}
+});
 
 /** Returns the named packages that are installed. */
 export const listInstalled = (names: readonly string[], state: PackageState) =>

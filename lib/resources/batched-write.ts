@@ -19,6 +19,8 @@ export interface BatchedWrite<State = unknown> {
   readonly before?: State;
   /** The state after the commands, from which later resources with the same probe continue. */
   readonly after?: State;
+  /** What it changes. The batch ends before a resource that has a key of an earlier write. */
+  readonly keys?: readonly string[];
 }
 
 export interface Batchable<State = unknown> {
@@ -26,6 +28,11 @@ export interface Batchable<State = unknown> {
   readonly path?: string;
   /** Set if the write makes the path a symlink or removes it. Other paths may then lead elsewhere. */
   readonly redirects?: boolean;
+  /**
+   * For resources whose state no cheap command confirms. They share a batch only within their family, and an outdated state is
+   * probed again before it. So `isAsProbed` may be empty, if `describe` or `keys` rule out each effect of the earlier writes.
+   */
+  readonly family?: string;
   /**
    * Returns undefined if the resource cannot be a part of the batch: in this state, or after the writes of `earlier`. Those
    * are probed after the last write, so this one must not undo them. Must be pure.

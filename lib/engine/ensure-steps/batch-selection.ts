@@ -2,6 +2,7 @@
 
 import { posix } from 'node:path';
 import type { SequenceStep } from '../../connection/session.ts';
+import { asKonvergeError } from '../../core/errors.ts';
 import { trimTrailingSlashes } from '../../core/paths.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, RunProgress } from '../../resources/contract.ts';
@@ -12,8 +13,9 @@ import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
 import { listPostponed, mayOvertake } from './batch-postponed.ts';
 import { type RecordedCommand, recordCommands } from './batch-recording.ts';
-import { type BatchedSave, type EnsureCall, type Item, positionOf } from './call.ts';
+import { type BatchedSave, type EnsureCall, type Item, positionOf, resourcesOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
+import { reprobe, setStates } from './probe.ts';
 
 /** Ctrl-C takes effect after the batch, and progress is shown then. */
 const maxWrites = 40;
@@ -71,7 +73,7 @@ export function selectNextPrograms(call: EnsureCall, first: Item): readonly Item
 
 function mayFollow(previous: AnyResource, next: AnyResource): boolean {
   const [wasBatchable, isBatchable] = [previous, next].map((resource) => batchableOf(resource) !== undefined);
-  if (wasBatchable !== isBatchable) return false;
+  if (wasBatchable !== isBatchable || batchableOf(previous)?.family !== batchableOf(next)?.family) return false;
   return previous.kind === next.kind || (isBatchable === true && traitsOf(previous).installsPackages !== true);
 }
 
@@ -83,6 +85,7 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
   /** What the writes so far will leave, by the text of their probe. */
   const predicted = new Map<string, unknown>();
   const changed = new Set<AnyResource>();
+  const writtenKeys = new Set<string>();
   const prior: RunProgress = { ...call.prior, changed: (other) => changed.has(other) || call.prior.changed(other) };
   let checks: Script[] = [];
   let states = new Map<Item, unknown>();
@@ -92,9 +95,11 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
     if (item.rollback !== first.rollback) break;
     if (writes.length === maxWrites || checks.length > maxUnchangedInARow) break;
     const { resource } = item;
+    if (item !== first && !(await refreshFamily(call, item, candidates, writes))) break;
+
     const probed = predicted.get(resource.probe.script.text) ?? item.state;
     const write = await describeWrite(call, prior, { resource, state: probed }, writes);
-    if (write === undefined) break;
+    if (write === undefined || write.keys?.some((key) => writtenKeys.has(key))) break;
 
     const { state } = write;
     states.set(item, state);
@@ -131,10 +136,37 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
     writes.push({ item, commands, save, steps, states });
     if (write.after !== undefined) predicted.set(resource.probe.script.text, write.after);
     if (isNotifying) changed.add(resource);
+    for (const key of write.keys ?? []) writtenKeys.add(key);
     checks = [];
     states = new Map();
   }
   return writes;
+}
+
+/**
+ * Probes the remaining members of a family if their states are outdated. Returns false if the item cannot be a part of the
+ * batch, for which its old state is reason enough.
+ */
+async function refreshFamily(
+  { context, prior }: EnsureCall,
+  item: Item,
+  candidates: readonly Item[],
+  writes: readonly Write[],
+): Promise<boolean> {
+  const batchable = batchableOf(item.resource);
+  if (batchable?.family === undefined || item.isOutdated !== true) return true;
+
+  const remaining = candidates.slice(candidates.indexOf(item));
+  try {
+    if (batchable.describe(item.state, prior, resourcesOf(writes.map((write) => write.item))) === undefined)
+      return false;
+    setStates(remaining, await reprobe(context, resourcesOf(remaining)));
+    return true;
+  } catch (error) {
+    // The probe fails again in the turn of its resource.
+    if (asKonvergeError(error).code === 'ProbeFailed') return false;
+    throw error;
+  }
 }
 
 interface DescribedWrite extends BatchedWrite {

@@ -62,6 +62,9 @@ function intersect(entry: Entry, traffic: Traffic): readonly Entry[] {
   return [{ ...entry, first, last, from, protocol: traffic.protocol }];
 }
 
+export const overlaps = (a: Traffic, b: Traffic): boolean =>
+  toEntries('', 'allow', a).some((entry) => intersect(entry, b).length > 0);
+
 /** Lists the entries that decide some of this traffic, each reduced to that part. */
 export function listDeciding(entries: readonly Entry[], traffic: Traffic): readonly Entry[] {
   const parts = listRelated(entries, traffic).flatMap((entry) => intersect(entry, traffic));

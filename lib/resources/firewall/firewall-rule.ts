@@ -1,12 +1,17 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { type Fault, fault, refuseFault } from '../../core/faults.ts';
 import { parseNetwork } from '../../core/ip.ts';
+import { memoizeWeakly } from '../../core/memoize.ts';
+import { sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { AnyResource, Change, Resource } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCanRead } from '../needs-root.ts';
 import { undoneBy } from '../rollback/undo.ts';
+import { withExistence } from '../subjects/existence.ts';
 import { firewallRuleSubject } from '../subjects/subject.ts';
 import { kindWithTraits } from '../traits.ts';
+import { overlaps } from './effect.ts';
 import { planFirewalld } from './firewalld.ts';
 import { type Plan, withoutLimit } from './plan.ts';
 import {
@@ -15,6 +20,7 @@ import {
   describeLogin,
   formatPort,
   formatRuleId,
+  isBlocking,
   type LoginConnection,
   parsePortRange,
   type Rule,
@@ -131,24 +137,23 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
   const id = formatRuleId(rule);
   const action = actionOf(rule);
   const subjects = [firewallRuleSubject(id, { port: formatPort(rule), from: rule.from, zone: rule.zone, firewall })];
+  const planOf = memoizeWeakly((state: FirewallState) => planFor(state, rule, firewall));
+  const endsLimitUnasked = (change: string): boolean => rule.endsLimit !== true && change.includes(withoutLimit);
 
-  return {
+  const resource: Resource<FirewallState> & WithRule = {
     ...kindWithTraits(kind, rule.action === undefined ? { absentSubjects: subjects } : { subjects }),
     id,
     needsRoot: onlyRootCanRead('manage the firewall'),
-    probe: firewallProbe((state) =>
-      listRuleRemarks(state, rule, select(state, firewall), planFor(state, rule, firewall)),
-    ),
+    probe: firewallProbe((state) => listRuleRemarks(state, rule, select(state, firewall), planOf(state))),
     diff(state): readonly Change[] {
-      const plan = planFor(state, rule, firewall);
+      const plan = planOf(state);
       if (plan === undefined && rule.action === undefined) return state.isReadable ? [] : [{ path: 'remove rule' }];
       if (plan === undefined) return [{ path: `add rule ${action}` }];
       const condition = plan.endsLogin ? { dependsOn: 'an earlier rule that admits this SSH login' } : {};
       return plan.steps.map(({ what }) => ({ path: what, ...condition }));
     },
     explain(_host, changes) {
-      const endsLimitUnasked = rule.endsLimit !== true && changes.some(({ path }) => path.includes(withoutLimit));
-      const error = endsLimitUnasked ? refuseFault(limitRemoved(id)) : undefined;
+      const error = changes.some(({ path }) => endsLimitUnasked(path)) ? refuseFault(limitRemoved(id)) : undefined;
       return error === undefined ? Promise.resolve(changes) : Promise.reject(error);
     },
     refuse: (state) =>
@@ -156,7 +161,7 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
       ambiguityError(state, firewall) ??
       limitError(rule, select(state, firewall)),
     async apply(host, state) {
-      const plan = planFor(state, rule, firewall);
+      const plan = planOf(state);
       if (plan === undefined) throw notInstalledError(firewall);
       // Not in `refuse`, which runs before an earlier rule of the same call has admitted the login.
       if (plan.endsLogin) {
@@ -170,12 +175,30 @@ function ruleResource(kind: string, rule: Rule, firewall: Firewall): Resource<Fi
     // Handlers compare this digest, which `limit: false` must not change.
     evidence: evidenceOf({ ...rule, endsLimit: undefined }),
     manages: { [`firewall ${id}`]: action ?? 'absent' },
-    ...undoneBy((state: FirewallState) =>
-      undoSteps(select(state, firewall), planFor(state, rule, firewall)?.steps ?? []),
-    ),
+    ...undoneBy((state: FirewallState) => undoSteps(select(state, firewall), planOf(state)?.steps ?? [])),
     [ruleKey]: rule,
   };
+
+  const removal = { ...rule, action: undefined };
+  withExistence(resource, (state) => (planFor(state, removal, firewall)?.steps.length ?? 0) > 0);
+  return withBatchedWrite(resource, {
+    family: 'firewall',
+    describe(state, _prior, earlier) {
+      const { steps = [], involvesOthers = false } = planOf(state) ?? {};
+      if (involvesOthers || earlier.some((other) => mayInteract(rule, ruleOf(other)))) return undefined;
+
+      // ufw skips a limit that the kernel lacks, and exits with 0. A batch also leaves out `explain`.
+      const isAlone = rule.isLimited === true || steps.some(({ what }) => endsLimitUnasked(what));
+      return { isAsProbed: sh`:`, isAlone };
+    },
+  });
 }
+
+/**
+ * A rule's steps and notes follow from the rules that overlap its traffic, unless its plan `involvesOthers`. So does the
+ * refusal of a lockout, because all rules that apply to the login overlap.
+ */
+const mayInteract = (rule: Rule, other: Rule | undefined): boolean => other === undefined || overlaps(rule, other);
 
 /** Returns undefined if the firewall is not installed. */
 export function planFor(state: FirewallState, rule: Rule, firewall: Firewall): Plan | undefined {
@@ -183,7 +206,8 @@ export function planFor(state: FirewallState, rule: Rule, firewall: Firewall): P
   if (select(state, firewall) === 'firewalld') return firewalld && planFirewalld(firewalld, rule, login);
   if (ufw === undefined) return undefined;
   const plan = planUfw(ufw, rule, login);
-  return { ...plan, steps: [...listUnfinished(state, formatRuleId(rule)), ...plan.steps] };
+  const unfinished = listUnfinished(state, formatRuleId(rule));
+  return unfinished.length === 0 ? plan : { ...plan, steps: [...unfinished, ...plan.steps], involvesOthers: true };
 }
 
 /** A limit for all of the rule's traffic stays, and needs no change. */
@@ -197,8 +221,7 @@ const limitError = ({ isLimited }: Rule, firewall: Firewall): KonvergeError | un
   isLimited === true && firewall === 'firewalld' ? refused(noLimit.message, { fix: noLimit.fix }) : undefined;
 
 function lockoutError(id: string, rule: Rule, login: LoginConnection | undefined): KonvergeError | undefined {
-  const isBlocking = rule.action === 'deny' || rule.action === 'reject';
-  if (!isBlocking || login === undefined || !appliesToLogin(rule, login)) return undefined;
+  if (!isBlocking(rule) || login === undefined || !appliesToLogin(rule, login)) return undefined;
   return refused(`a rule to ${rule.action} ${id} would lock out ${describeLogin(login)}`, {
     fix: 'narrow the ports or `from`; to restrict SSH, allow it from your networks and remove the wider rule with firewallRuleAbsent()',
   });

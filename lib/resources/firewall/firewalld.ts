@@ -28,11 +28,14 @@ function formatRichRule(rule: Traffic, action: Action): string {
 export function planFirewalld(state: FirewalldState, rule: Rule, login: LoginConnection | undefined): Plan {
   const name = rule.zone ?? state.defaultZone;
   const configurations = listConfigurations(state, name);
-  const steps = configurations.flatMap((each) => toSteps(each, listEdits(narrow(each.zone, rule), rule, state.isActive)));
+  const steps = configurations.flatMap((each) =>
+    toSteps(each, listEdits(narrow(each.zone, rule), rule, state.isActive)),
+  );
   const { zone, others, entries } = viewsOf(state)(name);
   return {
     steps,
     endsLogin: login !== undefined && configurations.some((each) => endsLogin(each.zone, rule, login)),
+    involvesOthers: configurations.some((each) => listOpen(each.zone, rule).some((port) => exceeds(port, rule))),
     entries,
     notes: rule.action === undefined ? [] : describeUnusedZone(state, zone, others, rule),
   };
@@ -48,11 +51,7 @@ const viewsOf = memoizeWeakly((state: FirewalldState) =>
   }),
 );
 
-const narrow = (zone: Zone, rule: Rule): Zone => ({
-  ...zone,
-  ports: listRelated(zone.ports, rule),
-  rules: listRelated(zone.rules, rule),
-});
+const narrow = (zone: Zone, rule: Rule): Zone => ({ ...zone, rules: listRelated(zone.rules, rule) });
 
 /** Lists a zone's entries in the order in which they apply. */
 export function listEntries({ name, ports, rules, services, target }: Zone): readonly Entry[] {
@@ -101,6 +100,14 @@ const formatPort = (range: PortRange, { protocol }: Traffic): string => `${forma
 
 const isRange = ({ first, last }: PortRange): boolean => first <= last;
 
+const exceeds = (range: PortRange, { first, last }: PortRange): boolean => range.first < first || range.last > last;
+
+/** Lists the zone's ranges of ports that the rule may join or split. */
+const listOpen = ({ ports }: Zone, rule: Rule): readonly Traffic[] =>
+  rule.from === undefined
+    ? listRelated(ports, rule).filter((port) => port.protocol === rule.protocol && isRange(overlap(port, rule)))
+    : [];
+
 /** Additions come first, so that traffic is never without a rule. */
 function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   const { action } = rule;
@@ -108,9 +115,7 @@ function listEdits(zone: Zone, rule: Rule, isActive: boolean): readonly Edit[] {
   const removals = found
     .filter((other) => other.action !== action)
     .map((other) => ({ what: `remove rule ${other.action}`, calls: [[`--remove-rich-rule=${other.text}`]] }));
-  const open = zone.ports.filter(
-    (port) => port.protocol === rule.protocol && rule.from === undefined && isRange(overlap(port, rule)),
-  );
+  const open = listOpen(zone, rule);
   if (action === undefined) return [...open.map((port) => closePort(port, rule, isActive)), ...removals];
   if (found.some((other) => other.action === action && other.isPlain)) return removals;
 

@@ -21,6 +21,8 @@ export interface Plan {
   readonly steps: readonly Step[];
   /** Set if the steps remove a rule that admits the login, and no other rule is known to admit it. */
   readonly endsLogin: boolean;
+  /** Set if the steps depend on rules for other traffic, or change them. */
+  readonly involvesOthers: boolean;
   /** What the firewall has now, in the order in which it applies. */
   readonly entries: readonly Entry[];
   /** Other reasons why the rule may have no effect. */

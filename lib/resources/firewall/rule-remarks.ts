@@ -14,7 +14,7 @@ import {
 } from './effect.ts';
 import { listRelated } from './overlap.ts';
 import type { Plan } from './plan.ts';
-import { anywhere, formatRuleId, type Rule } from './rule.ts';
+import { anywhere, formatRuleId, isBlocking, type Rule } from './rule.ts';
 import type { Firewall, FirewallState } from './state.ts';
 
 export function listRuleRemarks(
@@ -68,7 +68,7 @@ function describeInactive(firewall: NonNullable<Firewall>, { action, isLimited }
 
 /** Whether the entry gives all of the rule's traffic, in its IP family, the opposite result. */
 function defeats(entry: Entry, rule: Rule, { docker }: FirewallState): boolean {
-  const blocks = rule.action === 'deny' || rule.action === 'reject';
+  const blocks = isBlocking(rule);
   if (entry.origin === 'published')
     return blocks && docker?.isFiltered !== true && covers({ ...entry, isNarrowed: false }, rule);
   // A removed rule for one source may have been a ban, whose end is meant to admit it.

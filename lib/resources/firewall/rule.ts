@@ -38,6 +38,8 @@ export interface Rule extends Traffic {
 /** Returns the action as its author and ufw write it. */
 export const actionOf = ({ action, isLimited }: Rule): string | undefined => (isLimited === true ? 'limit' : action);
 
+export const isBlocking = ({ action }: Rule): boolean => action === 'deny' || action === 'reject';
+
 /** The SSH connection of this run, as the host sees it. */
 export interface LoginConnection {
   readonly client: string;

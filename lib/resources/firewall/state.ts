@@ -116,10 +116,7 @@ const parseShared = memoizeWeakly(firewallSections.parse);
 export const firewallProbe = (
   listRemarks: (state: FirewallState) => readonly Remark[] = () => [],
 ): Probe<FirewallState> =>
-  withQuery(
-    { kind: 'firewall' },
-    { script: sharedScript({}), key, parse: parseShared, ...notesFrom(listRemarks) },
-  );
+  withQuery({ kind: 'firewall' }, { script: sharedScript({}), key, parse: parseShared, ...notesFrom(listRemarks) });
 
 /** @throws BadInput */
 export function checkSelection(title: string, firewall: Firewall, zone: string | undefined): void {

@@ -23,6 +23,7 @@ import {
   anywhere,
   appliesToLogin,
   formatPortRange,
+  isBlocking,
   type LoginConnection,
   parsePortRange,
   type Rule,
@@ -170,6 +171,9 @@ export function planUfw(state: UfwState, rule: Rule, login: LoginConnection | un
       listMoves(state, rule, sources, above, found),
     ),
     endsLogin: login !== undefined && removesAccess && appliesToLogin(rule, login) && !admitsLogin(others, login),
+    // The number for `ufw insert` counts all rules.
+    involvesOthers:
+      isBlocking(rule) && entriesOf(above).some((entry) => entry.action === 'allow' && covers(entry, rule)),
     entries: listEntries(state),
     notes: sources.every(isFiltered) ? [] : ['ufw does not filter IPv6 on this host; see IPV6 in /etc/default/ufw'],
   };

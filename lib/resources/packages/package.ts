@@ -1,6 +1,7 @@
 import { badInput, type KonvergeError, refused } from '../../core/errors.ts';
 import { fault } from '../../core/faults.ts';
 import { lines, sh } from '../../script/sh.ts';
+import { withBatchedWrite } from '../batched-write.ts';
 import type { Change, ExplainContext, Probe, Reader, Resource, Writer } from '../contract.ts';
 import { evidenceOf } from '../evidence.ts';
 import { onlyRootCan } from '../needs-root.ts';
@@ -67,7 +68,7 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
     ...packageList.flatMap((name) => holdChange(name, state, desired)),
   ];
 
-  return {
+  const resource: Resource<PackageState> = {
     ...kindWithTraits('pkg', { installsPackages: true }),
     id,
     needsRoot: onlyRootCan('manage packages'),
@@ -96,6 +97,17 @@ export function pkg(names: string | readonly string[], desired: PackageOptions =
     evidence: evidenceOf(['pkg', packageList, desired.version]),
     needs: { packages: packageList.map((name) => ({ name, version: desired.version })) },
   };
+
+  // These have a probe of their own, which is too slow to repeat for a batch.
+  if (desired.version !== undefined || desired.latest === true) return resource;
+  return withBatchedWrite(resource, {
+    family: 'package marks',
+    describe: (state) => ({
+      isAsProbed: sh`:`,
+      isAlone: listChanges(state).length > 0,
+      keys: listAutomatic(packageList, desired, state).map(withoutRpmArchitecture),
+    }),
+  });
 }
 
 /**

@@ -6,7 +6,7 @@ import { forResource } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
 import { createWriter, type LostCommand, type WriterSession } from '../writer.ts';
-import { selectCandidates } from './batch-selection.ts';
+import { selectCandidates } from './batch-candidates.ts';
 import { sendBatch } from './batch-writes.ts';
 import { type EnsureCall, type Item, priorAfter, resourcesOf, runAccess, startWait, unchanged } from './call.ts';
 import { notifies, notifyHandlers } from './handlers.ts';

@@ -1,28 +1,21 @@
 // Selects the writes of a batch. The probes that confirm them run after the last one, so no write may undo an earlier one.
 
-import { posix } from 'node:path';
 import type { SequenceStep } from '../../connection/session.ts';
 import { asKonvergeError } from '../../core/errors.ts';
-import { trimTrailingSlashes } from '../../core/paths.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, RunProgress } from '../../resources/contract.ts';
-import { ancestorsOf } from '../../resources/files/path-ancestors.ts';
 import { touchStamp, triggersOf } from '../../resources/handlers/watch.ts';
-import { traitsOf } from '../../resources/traits.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
+import { maxWrites, selectCandidates } from './batch-candidates.ts';
 import { listPostponed, mayOvertake } from './batch-postponed.ts';
 import { type RecordedCommand, recordCommands } from './batch-recording.ts';
-import { type BatchedSave, type EnsureCall, type Item, positionOf, resourcesOf } from './call.ts';
+import { type BatchedSave, type EnsureCall, type Item, resourcesOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
 import { reprobe, setStates } from './probe.ts';
 
-/** Ctrl-C takes effect after the batch, and progress is shown then. */
-const maxWrites = 40;
 /** The check of an unchanged resource starts processes, so beyond this many a new round trip costs less. */
 const maxUnchangedInARow = 10;
-/** Each batch lists its candidates again, so they end at a multiple of this position in the call. */
-const candidateRange = 400;
 
 export interface Write {
   readonly item: Item;
@@ -33,48 +26,6 @@ export interface Write {
   readonly save: BatchedSave | undefined;
   /** The states that those checks confirm: of the item, and of the unchanged ones before it. */
   readonly states: ReadonlyMap<Item, unknown>;
-}
-
-/**
- * Returns the first item, and those that may be recorded and written together with it. What a later one will find is still
- * open, because a mount or a package, for example, can bring its file. So can a link above it.
- */
-export function selectCandidates(call: EnsureCall, first: Item): readonly Item[] {
-  const candidates: Item[] = [];
-  const redirected = new Set<string>();
-  const start = positionOf(call, first);
-  for (const item of call.items.slice(start, start - (start % candidateRange) + candidateRange)) {
-    const previous = candidates.at(-1);
-    if (previous !== undefined && !mayFollow(previous.resource, item.resource)) break;
-
-    const batchable = batchableOf(item.resource);
-    if (batchable?.path !== undefined) {
-      const path = trimTrailingSlashes(posix.normalize(batchable.path));
-      if ([path, ...ancestorsOf(path)].some((each) => redirected.has(each))) break;
-      if (batchable.redirects === true && item.resource.diff(item.state, call.prior).length > 0) redirected.add(path);
-    }
-    candidates.push(item);
-  }
-  return candidates;
-}
-
-/** Whether the resource can join a batch, and is not the write of a path. */
-export function runsProgramInBatch({ resource }: Item): boolean {
-  const batchable = batchableOf(resource);
-  return batchable !== undefined && batchable.path === undefined;
-}
-
-/** Returns the items of the longest batch of programs that can start with this one. */
-export function selectNextPrograms(call: EnsureCall, first: Item): readonly Item[] {
-  const next = runsProgramInBatch(first) ? selectCandidates(call, first).slice(0, maxWrites) : [];
-  const end = next.findIndex((item) => !runsProgramInBatch(item));
-  return end === -1 ? next : next.slice(0, end);
-}
-
-function mayFollow(previous: AnyResource, next: AnyResource): boolean {
-  const [wasBatchable, isBatchable] = [previous, next].map((resource) => batchableOf(resource) !== undefined);
-  if (wasBatchable !== isBatchable || batchableOf(previous)?.family !== batchableOf(next)?.family) return false;
-  return previous.kind === next.kind || (isBatchable === true && traitsOf(previous).installsPackages !== true);
 }
 
 export async function selectWrites(call: EnsureCall, first: Item): Promise<readonly Write[]> {
@@ -107,13 +58,8 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
     if (write.commands.length === 0) continue;
     // A postponed script would run without the guard of the rollback.
     if (item.rollback !== undefined && listPostponed(write.commands).length > 0) break;
-    if (
-      !mayOvertake(
-        write.commands,
-        writes.flatMap(({ commands }) => commands),
-      )
-    )
-      break;
+    const earlierCommands = writes.flatMap(({ commands }) => commands);
+    if (!mayOvertake(write.commands, earlierCommands)) break;
 
     if (item !== first) checks.push(...listWriteChecks(item, write, writes));
 

@@ -8,9 +8,10 @@ import { redact } from '../../core/secret.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
 import { parseProbeResult } from '../results.ts';
+import { runsProgramInBatch } from './batch-candidates.ts';
 import { completeResult, listPostponed, type PostponedOutputs, runPostponed } from './batch-postponed.ts';
 import { silentSuccess } from './batch-recording.ts';
-import { runsProgramInBatch, selectWrites, type Write } from './batch-selection.ts';
+import { selectWrites, type Write } from './batch-selection.ts';
 import { type EnsureCall, type Item, itemsFrom, positionOf } from './call.ts';
 import { selectToReprobe } from './probe.ts';
 

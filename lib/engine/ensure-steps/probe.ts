@@ -5,7 +5,7 @@ import type { Script } from '../../script/sh.ts';
 import { declarationsOf } from '../host-declarations.ts';
 import { parseStates, resourceTitle } from '../results.ts';
 import { duringProbes } from '../waiting.ts';
-import { runsProgramInBatch, selectNextPrograms } from './batch-selection.ts';
+import { runsProgramInBatch, selectNextPrograms } from './batch-candidates.ts';
 import {
   type EnsureCall,
   type EnsureContext,

@@ -76,6 +76,7 @@ export {
 export type { Stage, StageContext, Stages } from './play/stages.ts';
 export { createPainter, type Paint } from './report/index.ts';
 export { acceptNotes } from './resources/accept-notes.ts';
+export { type Batchable, type BatchedWrite, withBatchedWrite } from './resources/batched-write.ts';
 export {
   type AnyResource,
   type Change,
@@ -98,6 +99,6 @@ export { type Arch, type Facts, type NetworkInterface, type OsFamily } from './r
 export * from './resources/index.ts';
 export { defineSubjectType, type SubjectType } from './resources/subjects/custom-types.ts';
 export * as fields from './schema/fields.ts';
-export { concurrentProbe } from './script/batch.ts';
-export { lines, quote, type Script, type ShellValue, sh } from './script/sh.ts';
+export { batchable, concurrentProbe } from './script/batch.ts';
+export { lines, type ProbeBatch, quote, type Script, type ShellValue, sh } from './script/sh.ts';
 export { scaledTimeout } from './script/timeout.ts';

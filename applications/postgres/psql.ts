@@ -33,14 +33,17 @@ export function psql(address: Address): Script {
 export const query = (address: Address, sql: string): Script =>
   sh`printf '%s\n' ${sql} | timeout ${scaledTimeout(30)} ${psql(address)} 2>&1`;
 
-/** Returns psql's input that runs the SQL in another database, if that exists. */
+/** Returns psql's input that runs the SQL in this database, if that exists. It stays connected to it. */
 export function inDatabase(name: string, sql: string): string {
   // A bare name with `=` or `://` would be read as a connection string.
   const target = `dbname='${name.replaceAll(/['\\]/g, String.raw`\$&`)}'`;
 
-  return String.raw`SELECT ${literal(target)} AS target, EXISTS (SELECT FROM pg_database WHERE datname = ${literal(name)}) AS found \gset
+  return String.raw`SELECT ${literal(target)} AS target, EXISTS (SELECT FROM pg_database WHERE datname = ${literal(name)}) AS found,
+  current_database() <> ${literal(name)} AS elsewhere \gset
 \if :found
+\if :elsewhere
 \connect -reuse-previous=on :"target"
+\endif
 ${sql}
 \endif`;
 }

@@ -12,10 +12,10 @@ import {
   refused,
   type Subject,
   secretText,
-  sh,
   z,
 } from '../../lib/index.ts';
-import { inDatabase, psql, query } from './psql.ts';
+import { hasFailed, probeScript } from './probe.ts';
+import { inDatabase, psql } from './psql.ts';
 import { predictRequirements, type Requirement, toRefusal } from './requirements.ts';
 import { addressOf, selectionCodes } from './servers.ts';
 import { displayName, textArray } from './sql.ts';
@@ -85,7 +85,6 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
   if (port !== undefined && !fields.port.safeParse(port).success)
     throw badInput(`${kind} ${definition.name}: ${inspect(port)} is not a port`, { fix: 'use a number such as 5432' });
 
-  const address = addressOf(port);
   const inTarget = (sql: string): string => (database === undefined ? sql : inDatabase(database, sql));
   const selectRow = `SELECT to_jsonb(found) FROM (${definition.select}) found;\n${definition.selectMore ?? ''}`;
   const sql = `${selectServer(definition)}\n${inTarget(selectRow)}`;
@@ -96,7 +95,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
     id,
     ...declare(definition, id),
     probe: {
-      script: sh`${query(address, sql)} || printf '\nexit %s\n' "$?"`,
+      script: probeScript(port, { sql, database }),
       parse: (out) => parseState(definition, out.toString()),
       faults: (state) => ('error' in state ? [] : (state.faults ?? [])),
     },
@@ -132,7 +131,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
       if (refusal !== undefined) throw refusal;
 
       // The SQL may hold the hash of a password.
-      await host.run(psql(address), { stdin: secretText`${inTarget(state.sql())}\n`, what: `${kind} ${id}` });
+      await host.run(psql(addressOf(port)), { stdin: secretText`${inTarget(state.sql())}\n`, what: `${kind} ${id}` });
     },
   };
 }
@@ -145,7 +144,7 @@ const selectServer = ({ users = [], database = 'postgres' }: Definition<unknown>
   'missingUsers', ARRAY(SELECT unnest(${textArray(users)}) EXCEPT SELECT rolname::text FROM pg_roles),
   'hasDatabase', EXISTS (SELECT FROM pg_database WHERE datname = ANY (${textArray([database])})));`;
 
-/** Each result is one line of JSON. Other lines are warnings or errors, and the last one has the code of a failure. */
+/** Each result is one line of JSON. Other lines are warnings or errors, and the last one has the exit code. */
 function parseState<Row>(definition: Definition<Row>, output: string): PostgresState {
   const lines = output.split('\n').filter((line) => line !== '');
   const [first, ...parts] = lines.filter((line) => line.startsWith('{"'));
@@ -154,8 +153,8 @@ function parseState<Row>(definition: Definition<Row>, output: string): PostgresS
   if (lines.at(-1) === `exit ${selectionCodes.severalServers}`)
     return { ...noChanges, problem: { message: lines.at(-2) ?? '', fix: 'set `port` to that of one of them' } };
 
-  if (first === undefined || /^exit \d+$/.test(lines.at(-1) ?? '')) {
-    const messages = lines.filter((line) => !line.startsWith('{"'));
+  if (first === undefined || hasFailed(lines)) {
+    const messages = lines.filter((line) => !line.startsWith('{"') && line !== 'exit 0');
     const said = messages.find((line) => /error|fatal/i.test(line)) ?? messages[0];
     const error = said === 'exit 124' ? 'timed out' : (said ?? 'no output');
     if (first === undefined) return { error };

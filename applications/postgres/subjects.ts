@@ -2,8 +2,9 @@
 
 import { defineSubjectType, type Probe, type Subject, sh } from '../../lib/index.ts';
 import { selectChanges } from './privileges.ts';
-import { inDatabase, query } from './psql.ts';
-import { addressOf, selectionCodes } from './servers.ts';
+import { probeScript } from './probe.ts';
+import { inDatabase } from './psql.ts';
+import { selectionCodes } from './servers.ts';
 import { isName, literal } from './sql.ts';
 
 interface ParsedName {
@@ -43,8 +44,10 @@ function defineType(type: string, removeAfter: readonly string[], select: (...na
     if (names.length !== select.length || !names.every(isName)) return { script: sh`:`, parse: () => undefined };
     if (declared.some((other) => isAlias(subject, other))) return { script: sh`:`, parse: () => false };
 
+    // Only a subject within a database has a second name, which is that of the database.
+    const [, database] = names;
     return {
-      script: sh`${query(addressOf(port), select(...names))}; printf '\nexit %s\n' "$?"`,
+      script: probeScript(port, { sql: select(...names), database }),
       parse(out) {
         const lines = out.toString().trim().split('\n');
         if (lines.at(-1) === `exit ${selectionCodes.notInstalled}`) return false;

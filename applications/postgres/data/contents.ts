@@ -2,6 +2,7 @@
 
 import { type Script, sh, z } from '../../../lib/index.ts';
 import { type Contents, type Database, noDatabase } from '../../database-data/database.ts';
+import { hasFailed } from '../probe.ts';
 import { psql } from '../psql.ts';
 import { noChanges, type PostgresServerOptions, serverResource } from '../resource.ts';
 import { addressOf } from '../servers.ts';
@@ -85,7 +86,7 @@ export function databaseOf(title: string, name: string, { port }: PostgresServer
     parse(out) {
       const lines = out.toString().trimEnd().split('\n');
       const [server, row] = lines.filter((line) => line.startsWith('{"'));
-      if (server === undefined || /^exit \d+$/.test(lines.at(-1) ?? '')) return undefined;
+      if (server === undefined || hasFailed(lines)) return undefined;
       return row === undefined ? noDatabase : contentsRow.parse(JSON.parse(row));
     },
   };

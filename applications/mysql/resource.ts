@@ -14,13 +14,14 @@ import {
   refuseFault,
   type Subject,
 } from '../../lib/index.ts';
+import { probeScript } from './probe.ts';
 import {
   execute,
   type MysqlServerOptions,
   type NoAnswer,
   notInstalled,
   parseAnswer,
-  queryScript,
+  type Queries,
   type Server,
 } from './server.ts';
 
@@ -51,7 +52,7 @@ interface Definition {
   readonly kind: string;
   readonly id: string;
   readonly options: MysqlServerOptions;
-  readonly queries: Readonly<Record<string, string>>;
+  readonly queries: Queries;
   plan(server: Server): Plan;
   /** Two resources for one subject conflict if they differ in this. Default: whether the kind ends with `Absent`. */
   readonly setting?: string;
@@ -79,7 +80,7 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
     manages: { [`${type} ${id}`]: definition.setting ?? (isAbsent ? 'absent' : 'present') },
     traits: isAbsent ? { absentSubjects: [subject], ...(excludes && { excludes }) } : { subjects: [subject] },
     probe: {
-      script: queryScript(options, queries),
+      script: probeScript(options, queries),
       parse(out) {
         const answer = parseAnswer(out);
         return 'said' in answer

@@ -10,6 +10,9 @@ export interface MysqlServerOptions {
   readonly optionFile?: string;
 }
 
+/** By the name under which `Server.rows` has the result. */
+export type Queries = Readonly<Record<string, string>>;
+
 export type Rows = readonly (readonly string[])[];
 
 export interface Server {
@@ -36,26 +39,36 @@ export const byFlavor = (mariadb: string, mysql: string): string => `/*M! ${mari
 /** MariaDB's GRANT would otherwise create a missing user without a password. A lock may by default be awaited for a year. */
 const sessionSettings = `SET SESSION sql_mode = ${byFlavor("'NO_AUTO_CREATE_USER'", "''")}, lock_wait_timeout = 60`;
 
+/** The flags with which the client and the program for dumps reach the server. They must come first. */
+export const connectionFlags = ({ socket, optionFile }: MysqlServerOptions): readonly string[] => [
+  ...(optionFile === undefined ? [] : [`--defaults-file=${optionFile}`]),
+  ...(socket === undefined ? [] : [`--socket=${socket}`]),
+  '--host=localhost',
+  '--protocol=socket',
+  '--default-character-set=utf8mb4',
+  '--max-allowed-packet=1G',
+  '--comments',
+  '--skip-force',
+];
+
 /** The `--skip-…` flags override option files that were written for interactive use. */
-function client({ socket, optionFile }: MysqlServerOptions): Script {
-  for (const path of [socket, optionFile]) {
+function client(options: MysqlServerOptions): Script {
+  for (const path of [options.socket, options.optionFile]) {
     if (path === undefined || (typeof path === 'string' && path.startsWith('/'))) continue;
     throw badInput(`${JSON.stringify(path)} is not an absolute path`, { fix: 'start socket and optionFile with /' });
   }
 
-  const flags = [
-    ...(optionFile === undefined ? [] : [`--defaults-file=${optionFile}`]),
-    ...(socket === undefined ? [] : [`--socket=${socket}`]),
-    ...['column-names', 'force', 'html', 'safe-updates', 'table', 'vertical', 'xml'].map((name) => `--skip-${name}`),
-  ];
-  return sh`"$client" ${flags} --host=localhost --protocol=socket --default-character-set=utf8mb4 --batch --binary-mode --comments`;
+  const skipped = ['column-names', 'html', 'safe-updates', 'table', 'vertical', 'xml'].map((name) => `--skip-${name}`);
+  return sh`"$client" ${connectionFlags(options)} ${skipped} --batch --binary-mode --unbuffered`;
 }
 
 /** What `NoAnswer` says on a host without a client. */
 export const notInstalled = 'neither mariadb nor mysql is installed';
 
 /** MariaDB 11 may lack the command `mysql`. */
-const findClient = sh`client=$(command -v mariadb || command -v mysql)`;
+export const printClient: Script = sh`command -v mariadb || command -v mysql`;
+
+const findClient = sh`client=$(${printClient})`;
 
 const commonQueries = {
   server: `SELECT ${byFlavor('1', '0')}, @@read_only, @@socket`,
@@ -74,7 +87,7 @@ function listCandidates({ socket, optionFile }: MysqlServerOptions): Script {
 }
 
 /** Returns a script that runs the queries in one session. Each must have at least two columns. */
-export function queryScript(options: MysqlServerOptions, queries: Readonly<Record<string, string>>): Script {
+export function queryScript(options: MysqlServerOptions, queries: Queries): Script {
   const sections = Object.entries({ ...commonQueries, ...queries, end: 'DO 0' });
   const sql = [sessionSettings, ...sections.flatMap(([name, query]) => [`SELECT '#', '${name}'`, query])];
   return sh`${findClient} || { echo ${notInstalled}; exit 0; }

@@ -1,7 +1,8 @@
 // Asks the server whether a recorded user, database or grant exists.
 
-import { defineSubjectType, lines, type Probe, type Subject, sh } from '../../lib/index.ts';
-import { type MysqlServerOptions, notInstalled, parseAnswer, queryScript } from './server.ts';
+import { defineSubjectType, lines, type Probe, type Script, type Subject, sh } from '../../lib/index.ts';
+import { probeScript } from './probe.ts';
+import { type MysqlServerOptions, notInstalled, parseAnswer } from './server.ts';
 
 /** `user`, `host` and `database`, as far as the type has them. */
 export type Names = Readonly<Record<string, string | undefined>>;
@@ -26,7 +27,7 @@ export function defineServerSubject(type: string, { removeAfter, select }: Serve
         .filter((other) => other.type === type && other.name !== subject.name)
         .flatMap((other) => locate(other) ?? [])
         .filter(({ names }) => select(names) === query);
-      return existenceProbe(query, [location, ...namesakes]);
+      return existenceProbe(query, location, namesakes);
     },
   });
 }
@@ -58,10 +59,15 @@ function locate({ type, name, details, removal = '' }: Subject): Location | unde
 
 const separator = '#\tnext server\n';
 
-/** The first location is the subject's. If another is on the same server, the project has only changed how it names that. */
-function existenceProbe(query: string, locations: readonly Location[]): Probe<boolean | undefined> {
+/** If a namesake is on the same server, the project has only changed how it names that. */
+function existenceProbe(query: string, location: Location, namesakes: readonly Location[]): Probe<boolean | undefined> {
+  const locations = [location, ...namesakes];
+  const ask = ({ options }: Location): Script => probeScript(options, { query });
   return {
-    script: lines(...locations.map(({ options }) => sh`(${queryScript(options, { query })}); printf %s ${separator}`)),
+    script:
+      namesakes.length === 0
+        ? ask(location)
+        : lines(...locations.map((each) => sh`(${ask(each)}); printf %s ${separator}`)),
     parse(out) {
       const [own, ...others] = out
         .toString()

@@ -5,7 +5,7 @@ import { type Script, sh } from '../../../lib/index.ts';
 import { type Contents, type Database, noDatabase } from '../../database-data/database.ts';
 import { checkName, equals, identifier, storedName, text } from '../names.ts';
 import { noChanges, onServer, serverResource } from '../resource.ts';
-import { type MysqlServerOptions, parseAnswer, type Server } from '../server.ts';
+import { connectionFlags, type MysqlServerOptions, parseAnswer, printClient, type Server } from '../server.ts';
 
 /** `restoring` exists while a restore is unfinished, and then becomes `restore`. */
 export const tables = {
@@ -98,18 +98,6 @@ export function databaseOf(name: string, options: MysqlServerOptions): Database 
   };
 }
 
-/** The flags with which the client and the program for dumps reach the server. They must come first. */
-export const connectionFlags = ({ socket, optionFile }: MysqlServerOptions): readonly string[] => [
-  ...(optionFile === undefined ? [] : [`--defaults-file=${optionFile}`]),
-  ...(socket === undefined ? [] : [`--socket=${socket}`]),
-  '--host=localhost',
-  '--protocol=socket',
-  '--default-character-set=utf8mb4',
-  '--max-allowed-packet=1G',
-  '--comments',
-  '--skip-force',
-];
-
 /** A session with the server's own settings. After a reconnection, it would have lost its lock and its transaction. */
 export const clientIn = (name: string, options: MysqlServerOptions): Script =>
-  sh`"$(command -v mariadb || command -v mysql)" ${connectionFlags(options)} --batch --binary-mode --skip-reconnect --skip-safe-updates ${`--database=${name}`}`;
+  sh`"$(${printClient})" ${connectionFlags(options)} --batch --binary-mode --skip-reconnect --skip-safe-updates ${`--database=${name}`}`;

@@ -1,7 +1,7 @@
 import { type AnyResource, sh } from '../../../lib/index.ts';
 import { type DumpOptions, dumpResources } from '../../database-data/dump.ts';
-import type { MysqlServerOptions } from '../server.ts';
-import { connectionFlags, databaseOf, tables } from './contents.ts';
+import { connectionFlags, type MysqlServerOptions } from '../server.ts';
+import { databaseOf, tables } from './contents.ts';
 
 export interface MysqlDumpOptions extends DumpOptions, MysqlServerOptions {}
 

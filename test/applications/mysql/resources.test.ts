@@ -48,7 +48,7 @@ test('leftovers are named, without code that drops a database', async () => {
 test("the removal of a user also ends its grants as leftovers, and not another account's", async () => {
   // This server has only the grant for localhost. The names in a query are in hex.
   const answer = (_host: string, script: string) =>
-    script.includes('next server')
+    /'query\W/.test(script)
       ? `#\tserver\n1\t0\n#\tquery\n${script.includes(Buffer.from('localhost').toString('hex')) ? 'SELECT\tNO' : ''}\n#\tend`
       : undefined;
   const hosts = fakeHosts({ hosts: [host('db1', '192.0.2.11')], state: {}, answer });

@@ -16,9 +16,10 @@ import {
 } from '../../lib/index.ts';
 import { type CertificateAuthority, readAuthority, type Signer } from './authority.ts';
 import { describeClosedDirectories, printClosedDirectories } from './key-access.ts';
-import { applyKey, type KeyPairState, keyPairFiles, keyPairProbe, refuseKeyPair } from './key-pair.ts';
+import { keyPairFiles, withOpensslError } from './key-pair.ts';
+import { type KeyPairState, keyPairProbe, refuseKeyPair } from './key-pair-state.ts';
 import { checkNames, formatNames, namesOf } from './names.ts';
-import { printPublicKey, printSelfSigned, type Terms, usageIds } from './openssl.ts';
+import { printPublicKey, type Terms, usageIds, writeSelfSigned } from './openssl.ts';
 import { isOwnCertificate } from './origin.ts';
 import { keepCopy } from './parts.ts';
 import { daysLeft, expiryDate, lifetimeInDays, printCertificates } from './pem.ts';
@@ -104,13 +105,17 @@ export function certificate(path: string, options: CertificateOptions): Resource
     },
     async apply(host, state, prior) {
       if (!state.hasOpenssl) throw refused('openssl is not installed', { fix: "ensure pkg('openssl') first" });
-      if (files.key.diff(state.keyFile, prior).length > 0) await applyKey(host, files.key, state.keyFile, prior);
+      if (files.key.diff(state.keyFile, prior).length > 0)
+        await withOpensslError(`generate the key ${files.key.id}`, files.key.apply(host, state.keyFile, prior));
 
       if (planIssuance(state, desired) !== undefined) {
-        const content = await issue(host, options.key, desired);
+        const issued = await issue(host, options.key, desired);
         if (state.certificateFile.type === 'file' && !state.certificates.slice(0, 1).some(isOwnCertificate))
           await keepCopy(host, path, prior);
-        await file(path, { content }).apply(host, { type: 'absent' }, prior);
+        await withOpensslError(
+          `sign the certificate ${path}`,
+          file(path, issued).apply(host, { type: 'absent' }, prior),
+        );
       } else if (files.certificate.diff(state.certificateFile, prior).length > 0) {
         await files.certificate.apply(host, state.certificateFile, prior);
       }
@@ -213,20 +218,18 @@ function findReasonToReplace(state: KeyPairState, desired: DesiredCertificate): 
   return daysLeft(current, state.now) < desired.renewBefore ? `it is valid until ${expiryDate(current)}` : undefined;
 }
 
-/** Returns the content of the certificate's file. The CA signs only the host's public key; all else comes from the project. */
-async function issue(host: Writer, key: string, { signer, ...terms }: DesiredCertificate): Promise<string> {
-  if (signer === undefined) {
-    const { stdout } = await host.run(printSelfSigned(key, terms), { what: 'sign the certificate', reprobe: false });
-    return stdout.toString();
-  }
+/** Returns what the certificate's file gets. The CA signs only the host's public key; all else comes from the project. */
+async function issue(host: Writer, key: string, { signer, ...terms }: DesiredCertificate): Promise<Parameters<typeof file>[1]> {
+  // Like a key, it is made in the temporary file, so the controller need not wait for it.
+  if (signer === undefined) return { content: '', validate: (path) => writeSelfSigned(path, key, terms) };
 
   const { stdout } = await host.run(printPublicKey(key), { what: 'read the public key', reprobe: false });
   const { signCertificate } = await import('./sign.ts');
-  return (await signCertificate(createPublicKey(stdout), terms, signer)) + signer.chain;
+  return { content: (await signCertificate(createPublicKey(stdout), terms, signer)) + signer.chain };
 }
 
 function describeExpiringCa({ certificates: [current] }: KeyPairState, signer: Signer | undefined): readonly string[] {
   if (current === undefined || signer === undefined) return [];
-  if (daysLeft(signer.certificate, Date.parse(current.validTo)) >= 0) return [];
+  if (daysLeft(signer.certificate, current.validToDate.getTime()) >= 0) return [];
   return [`the CA expires on ${expiryDate(signer.certificate)}, before the certificate; set \`ca\` to a new one`];
 }

@@ -26,8 +26,8 @@ export const generateKey = (path: string): Script =>
 /** The empty passphrase keeps openssl from asking for one. */
 export const printPublicKey = (key: string | Script): Script => sh`openssl pkey -in ${key} -passin pass: -pubout`;
 
-/** Prints a self-signed certificate. It has no key usage, because older clients would then require that of a CA. */
-export function printSelfSigned(key: string, { names, days, usages }: Terms): Script {
+/** Writes a self-signed certificate to `path`. It has no key usage, because older clients would then require that of a CA. */
+export function writeSelfSigned(path: string, key: string, { names, days, usages }: Terms): Script {
   // A complete configuration, because the system's openssl.cnf adds the extensions of a CA. origin.ts knows their order.
   const config = [
     '[req]',
@@ -43,5 +43,6 @@ export function printSelfSigned(key: string, { names, days, usages }: Terms): Sc
     'authorityKeyIdentifier = keyid:always',
     `subjectAltName = ${names.map((name) => `${isIP(name) ? 'IP' : 'DNS'}:${name}`).join(', ')}`,
   ];
-  return sh`printf '%s\n' ${config} | openssl req -x509 -new -sha384 -days ${days} -config /dev/stdin -key ${key}`;
+  return sh`pem=$(printf '%s\n' ${config} | openssl req -x509 -new -sha384 -days ${days} -config /dev/stdin -key ${key}) &&
+  printf '%s\n' "$pem" >${path}`;
 }

@@ -19,10 +19,11 @@ export function parseCertificates(text: string): readonly X509Certificate[] {
   }
 }
 
-export const lifetimeInDays = ({ validFrom, validTo }: X509Certificate): number =>
-  (Date.parse(validTo) - Date.parse(validFrom)) / msPerDay;
+export const lifetimeInDays = ({ validFromDate, validToDate }: X509Certificate): number =>
+  (validToDate.getTime() - validFromDate.getTime()) / msPerDay;
 
-export const daysLeft = ({ validTo }: X509Certificate, now: number): number => (Date.parse(validTo) - now) / msPerDay;
+export const daysLeft = ({ validToDate }: X509Certificate, now: number): number =>
+  (validToDate.getTime() - now) / msPerDay;
 
 /** A date, unlike a number of days, is still the same when a saved plan is applied. */
-export const expiryDate = ({ validTo }: X509Certificate): string => new Date(validTo).toISOString().slice(0, 10);
+export const expiryDate = ({ validToDate }: X509Certificate): string => validToDate.toISOString().slice(0, 10);

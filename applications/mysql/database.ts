@@ -53,8 +53,9 @@ export function mysqlDatabase(name: string, options: MysqlDatabaseOptions = {}):
       const inherited =
         serverCollation !== undefined && serverCharset === desired[0] ? ` COLLATE ${identifier(serverCollation)}` : '';
       const definition = `${identifier(name)} CHARACTER SET ${charset}${collate || inherited}`;
+      const reads = [databasePart(name), grantsPart(name)];
       if (current === undefined)
-        return planCreation(definition, listMatching(server), onServer('anonymous users', options));
+        return { ...planCreation(definition, listMatching(server), onServer('anonymous users', options)), reads };
 
       const changes = [
         ...(declared === undefined ? [] : [{ path: 'charset of new tables', from: current[0], to: desired[0] }]),
@@ -63,8 +64,10 @@ export function mysqlDatabase(name: string, options: MysqlDatabaseOptions = {}):
       return {
         changes: changes.filter(({ from, to }) => from !== to),
         statements: () => [`ALTER DATABASE ${definition}`],
+        reads,
       };
     },
+    writes: [databasePart(name)],
   });
 }
 
@@ -119,6 +122,13 @@ export function mysqlDatabaseAbsent(name: string, options: MysqlServerOptions = 
           },
   });
 }
+
+// The names for `reads` and `writes`. A server may ignore the case of a database's name.
+export const databasePart = (name: string): string => `database ${name.toLowerCase()}`;
+
+/** Without `user`, it stands for the grants of all users. */
+export const grantsPart = (database: string, user?: string): string =>
+  JSON.stringify(['grants', database.toLowerCase(), user]);
 
 export const databaseQuery = (name: string): string =>
   `SELECT DEFAULT_CHARACTER_SET_NAME, DEFAULT_COLLATION_NAME FROM information_schema.SCHEMATA WHERE ${equals('SCHEMA_NAME', storedName(name))}`;

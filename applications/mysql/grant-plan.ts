@@ -2,7 +2,7 @@
 
 import type { Change, Diagnostic } from '../../lib/index.ts';
 import { accountsQuery, listAccounts, type Mark, setMark } from './accounts.ts';
-import { databaseQuery } from './database.ts';
+import { databasePart, databaseQuery, grantsPart } from './database.ts';
 import { hasPartialRevokes, matchingQuery, objectsQuery } from './database-access.ts';
 import { type DeclaredGrant, judgeDatabase, listHidden, listOtherAccess } from './grant-effects.ts';
 import type { Account } from './names.ts';
@@ -103,7 +103,17 @@ export function planGrant(declared: DeclaredGrant, server: Server): Plan {
     unmet: [...(own === undefined ? [missingUser(declared)] : []), ...unmet],
     faults: own === undefined ? faults : [...faults, ...listOtherAccess(expanded, pattern, server)],
     notes,
+    reads: listReads(declared, { added, removed, replaced }),
   };
+}
+
+/** A grant on the whole server or on a pattern affects other databases too, so it joins no batch. */
+function listReads({ account, database }: DeclaredGrant, { added, removed, replaced }: Difference): Plan['reads'] {
+  if (database === '*' || /[\\%]/.test(database) || replaced.length > 0) return undefined;
+
+  // Whether the database exists matters only for the notes and faults, which are probed again after a write.
+  const hasWrite = added.length + removed.length > 0;
+  return [grantsPart(database, account.name), ...(hasWrite ? [] : [databasePart(database)])];
 }
 
 const missingUser = ({ account, steps }: DeclaredGrant): Requirement => ({

@@ -1,4 +1,5 @@
 import { badInput, type Resource } from '../../lib/index.ts';
+import { grantsPart } from './database.ts';
 import { grantQueries, planGrant, recordedGrantQuery } from './grant-plan.ts';
 import { checkName, type MysqlAccountOptions, toAccount } from './names.ts';
 import { normalize } from './privileges.ts';
@@ -59,7 +60,7 @@ function grantResource(
 
   const userId = onServer(account.id, options);
   const steps = { user: `mysqlUser ${userId}`, database: `mysqlDatabase ${onServer(database, options)}` };
-  const resource = serverResource({
+  return serverResource({
     kind,
     id: `${userId} on ${database}`,
     options,
@@ -68,22 +69,19 @@ function grantResource(
     removal: [user, { host, database }],
     queries: grantQueries(account, database),
     plan: (server) => planGrant({ account, database, privileges, steps }, server),
-  });
+    writes: [grantsPart(database), grantsPart(database, user)],
 
-  return {
-    ...resource,
-    // Under --check, the server still shows the privileges that an earlier resource revokes.
-    async explain(reader, changes, run) {
-      const explained = (await resource.explain?.(reader, changes, run)) ?? [];
-      const earlier = run?.earlier.findLast((other) => other.id === userId && other.kind.startsWith('mysqlUser'));
-      if (explained.length > 0 || earlier === undefined || run?.check !== true) return explained;
+    // The server still shows the privileges that an earlier resource revokes.
+    markUncertain(changes, earlier) {
+      const cause = earlier.findLast((other) => other.id === userId && other.kind.startsWith('mysqlUser'));
+      if (cause === undefined) return [];
 
       const mayBeDone = (path: string): boolean =>
-        earlier.kind === 'mysqlUserAbsent' || (database === '*' && path.startsWith('revoke '));
-      const dependsOn = `${earlier.kind} ${userId}`;
+        cause.kind === 'mysqlUserAbsent' || (database === '*' && path.startsWith('revoke '));
+      const dependsOn = `${cause.kind} ${userId}`;
       return changes.map((change) => (mayBeDone(change.path) ? { dependsOn, ...change } : change));
     },
-  };
+  });
 }
 
 defineServerSubject('mysqlGrant', {

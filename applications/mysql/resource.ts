@@ -14,6 +14,7 @@ import {
   refuseFault,
   type Subject,
 } from '../../lib/index.ts';
+import { allowBatching, type BatchablePlan } from '../database-data/batch.ts';
 import { probeScript } from './probe.ts';
 import {
   execute,
@@ -32,8 +33,7 @@ export interface Requirement extends Diagnostic {
 }
 
 /** What a resource must do on a server. */
-export interface Plan {
-  readonly changes: readonly Change[];
+export interface Plan extends BatchablePlan {
   /** Only `apply` calls it, so it may salt a password, or throw for what an earlier step should have done. */
   statements(): readonly string[];
   /** Why the changes cannot be made. */
@@ -54,6 +54,10 @@ interface Definition {
   readonly options: MysqlServerOptions;
   readonly queries: Queries;
   plan(server: Server): Plan;
+  /** What its changes affect, for `reads` of other plans. Without it, the resource joins no batch. */
+  readonly writes?: readonly string[];
+  /** With --check, marks the changes that an earlier resource may make unnecessary. */
+  markUncertain?(changes: readonly Change[], earlier: readonly AnyResource[]): readonly Change[];
   /** Two resources for one subject conflict if they differ in this. Default: whether the kind ends with `Absent`. */
   readonly setting?: string;
   /** The names by which `defineServerSubject` finds the subject. */
@@ -68,13 +72,13 @@ export const onServer = (id: string, { socket }: MysqlServerOptions): string =>
   socket === undefined ? id : `${id} at ${socket}`;
 
 export function serverResource(definition: Definition): Resource<Plan | NoAnswer> {
-  const { kind, id, options, queries, excludes } = definition;
+  const { kind, id, options, queries, excludes, writes } = definition;
   const type = kind.replace(/Absent$/, '');
   const isAbsent = type !== kind;
   const subject: Subject = { type, name: id, ...detailsOf(definition), ...removalOf(definition) };
   const planOf = new WeakMap<readonly Change[], Plan>();
 
-  return {
+  const resource: Resource<Plan | NoAnswer> = {
     kind,
     id,
     manages: { [`${type} ${id}`]: definition.setting ?? (isAbsent ? 'absent' : 'present') },
@@ -106,8 +110,11 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
     },
 
     async explain(host, changes, run) {
+      if (run?.check !== true) return [];
+
       const plan = planOf.get(changes);
-      return plan !== undefined && run?.check === true ? predict(host, plan, run.earlier) : [];
+      const predicted = plan === undefined ? [] : predict(host, plan, run.earlier);
+      return predicted.length > 0 ? predicted : (definition.markUncertain?.(changes, run.earlier) ?? []);
     },
 
     async apply(host, state) {
@@ -117,6 +124,8 @@ export function serverResource(definition: Definition): Resource<Plan | NoAnswer
       await execute(host, options, state.statements(), `${kind} ${id}`);
     },
   };
+  const server = `${onServer('MySQL', options)} ${options.optionFile ?? ''}`;
+  return writes === undefined ? resource : allowBatching<Plan, NoAnswer>(resource, { server, writes });
 }
 
 const toError = ({ message, fix }: Diagnostic): KonvergeError => refused(message, { fix });

@@ -35,6 +35,8 @@ export function mysqlUser(name: string, options: MysqlUserOptions): Resource<unk
   const account = toAccount(name, options.host);
   checkPassword(account, options.password);
 
+  // Accounts of one name can hide each other.
+  const parts = [`user ${name}`];
   return serverResource({
     kind: 'mysqlUser',
     id: onServer(account.id, options),
@@ -48,7 +50,8 @@ export function mysqlUser(name: string, options: MysqlUserOptions): Resource<unk
       known: 'SHOW PRIVILEGES',
       global: heldQuery(account, '*'),
     },
-    plan: (server) => planUser(account, options, server),
+    plan: (server) => ({ ...planUser(account, options, server), reads: parts }),
+    writes: parts,
   });
 }
 

@@ -11,6 +11,10 @@ export const createdMark = 'Created by konverge.';
 export const selectOwnDatabases = String.raw`SELECT d.oid, datname, datdba, datacl, lines[2:] AS recorded
 FROM pg_database d, string_to_array(shobj_description(d.oid, 'pg_database'), E'\n') lines WHERE lines[1] = ${literal(createdMark)}`;
 
+/** An expression for whether the current database has recorded this user of a rule. */
+export const isRecorded = (user: string): string =>
+  `EXISTS (SELECT FROM (${selectOwnDatabases}) own WHERE datname = current_database() AND ${literal(user)} = ANY (recorded))`;
+
 export interface Admission {
   /** An expression for the users that a row of `selectOwnDatabases` must admit. Default: the recorded ones. */
   readonly wanted?: string;

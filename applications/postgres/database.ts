@@ -49,6 +49,7 @@ export function postgresDatabase(name: string, options: PostgresDatabaseOptions 
       fix: 'use true or false',
     });
 
+  const parts = [`database ${name}`];
   return serverResource({
     kind: 'postgresDatabase',
     name: displayName(name),
@@ -64,8 +65,13 @@ FROM pg_database WHERE datname IN (${literal(name)}, 'template1') ORDER BY 1 DES
     plan(row) {
       if (encoding !== undefined && row?.declaredEncoding === '')
         return { ...noChanges, problem: { message: `there is no encoding ${encoding}`, fix: 'use one such as UTF8' } };
-      return row?.exists ? planUpdate(name, options, row) : planCreation(name, options, row);
+      if (row?.exists !== true) return { ...planCreation(name, options, row), reads: parts };
+
+      // Another owner changes the privileges of any user.
+      const update = planUpdate(name, options, row);
+      return update.changes.length === 0 ? { ...update, reads: parts } : update;
     },
+    writes: parts,
     settings: { owner },
   });
 }

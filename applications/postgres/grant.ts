@@ -1,5 +1,6 @@
 import { inspect } from 'node:util';
 import { badInput, type Fault, fault, type Resource, z } from '../../lib/index.ts';
+import { isRecorded } from './admission.ts';
 import { applyChanges, type DesiredPrivileges, selectChanges, selectPublicSurplus } from './privileges.ts';
 import {
   type Definition,
@@ -9,7 +10,7 @@ import {
   type PostgresState,
   serverResource,
 } from './resource.ts';
-import { checkNames, displayName } from './sql.ts';
+import { checkNames, displayName, literal } from './sql.ts';
 
 export interface PostgresGrantAbsentOptions extends PostgresServerOptions {
   readonly database: string;
@@ -24,7 +25,13 @@ export interface PostgresGrantOptions extends PostgresGrantAbsentOptions {
   readonly futureTablesOf?: string | readonly string[];
 }
 
-const grantRow = z.object({ hasSchema: z.boolean(), changes: z.array(z.string()), surplus: z.string().nullish() });
+const grantRow = z.object({
+  hasSchema: z.boolean(),
+  changes: z.array(z.string()),
+  surplus: z.string().nullish(),
+  /** Whether the user is missing, and gets CONNECT for an access rule when it is created. */
+  isAwaited: z.boolean().optional(),
+});
 
 /**
  * Gives a user exactly this access to the tables, views and sequences of a schema, and revokes what goes beyond it.
@@ -52,10 +59,16 @@ export function postgresGrant(user: string, options: PostgresGrantOptions): Reso
   return serverResource({
     ...describeGrant('postgresGrant', desired, options),
     users: [user, ...creators],
-    selectMore: selectPublicSurplus(desired),
+    selectMore: `${selectPublicSurplus(desired)}\n${selectIsAwaited(user)}`,
     plan(row) {
-      if (row?.hasSchema)
-        return { ...toPlan(desired, row.changes), faults: row.surplus ? [describeSurplus(desired, row.surplus)] : [] };
+      if (row?.hasSchema) {
+        return {
+          ...toPlan(desired, row.changes),
+          faults: row.surplus ? [describeSurplus(desired, row.surplus)] : [],
+          reads: listReads(desired, database),
+          madeBySteps: row.isAwaited ? row.changes.filter((path) => path.startsWith('grant CONNECT on ')) : [],
+        };
+      }
 
       // A new database has the schema public.
       const unmet = row === undefined && schema === 'public' ? [] : [creation];
@@ -79,7 +92,10 @@ export function postgresGrantAbsent(user: string, options: PostgresGrantAbsentOp
 
   return serverResource({
     ...describeGrant('postgresGrantAbsent', desired, options),
-    plan: (row) => (row === undefined ? noChanges : toPlan(desired, row.changes)),
+    plan: (row) => ({
+      ...(row === undefined ? noChanges : toPlan(desired, row.changes)),
+      reads: listReads(desired, options.database),
+    }),
   });
 }
 
@@ -92,8 +108,30 @@ function describeGrant(
   checkNames(kind, [user, database, schema, ...creators]);
 
   const name = `${displayName(user)} on ${displayName(database)}.${displayName(schema)}`;
-  return { kind, name, port, database, select: selectChanges(desired), row: grantRow };
+  return {
+    kind,
+    name,
+    port,
+    database,
+    select: selectChanges(desired),
+    row: grantRow,
+    writes: [grantsIn(database, user)],
+  };
 }
+
+/** The grants of a user in all schemas of a database share CONNECT. */
+const grantsIn = (database: string, user: string): string =>
+  `grants of ${displayName(user)} in ${displayName(database)}`;
+
+const listReads = ({ user, creators }: DesiredPrivileges, database: string): readonly string[] => [
+  grantsIn(database, user),
+  `database ${database}`,
+  ...creators.map((name) => `user ${name}`),
+];
+
+/** In a rule, `all` is no user. */
+const selectIsAwaited = (user: string): string => `SELECT jsonb_build_object('isAwaited', ${isRecorded(user)}
+  AND ${literal(user)} <> 'all' AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = ${literal(user)}));`;
 
 const toPlan = (desired: DesiredPrivileges, changes: readonly string[]): Plan => ({
   changes: changes.map((path) => ({ path })),

@@ -27,10 +27,14 @@ interface Memberships {
   readonly isOwn: boolean;
 }
 
-export function planMemberships(
-  user: string,
-  { current, declared, isOwn }: Memberships,
-): { readonly changes: readonly Change[]; readonly statements: readonly string[] } {
+interface MembershipPlan {
+  readonly changes: readonly Change[];
+  readonly statements: readonly string[];
+  /** Whether a change of another role can make one of the memberships privileged, or end that. */
+  readonly dependsOnRoles: boolean;
+}
+
+export function planMemberships(user: string, { current, declared, isOwn }: Memberships): MembershipPlan {
   const missing = [...new Set(declared).difference(new Set(current.map(({ role }) => role)))];
   const surplus = current.filter(({ role, isPrivileged }) =>
     declared === undefined ? isOwn && isPrivileged : !declared.includes(role),
@@ -46,5 +50,6 @@ export function planMemberships(
       })),
     ],
     statements: [...missing.map((role) => `GRANT ${identifier(role)} TO ${identifier(user)}`), ...surplus.map(revoke)],
+    dependsOnRoles: declared === undefined && isOwn && current.length > 0,
   };
 }

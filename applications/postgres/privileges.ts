@@ -1,7 +1,7 @@
 // The SQL that compares a user's privileges in a schema with the desired ones. A schema can have many thousands of
 // tables, so the server computes the difference, and the controller gets only a summary.
 
-import { selectOwnDatabases } from './admission.ts';
+import { isRecorded } from './admission.ts';
 import { literal, textArray } from './sql.ts';
 
 export interface DesiredPrivileges {
@@ -35,7 +35,7 @@ function withDifference({ user, schema, access, creators }: DesiredPrivileges): 
   // The grants of all schemas and the access rules share CONNECT, so it stays until the last one is gone.
   const isConnectShared = `(EXISTS (SELECT FROM pg_namespace, aclexplode(nspacl) a
     WHERE nspname <> ${literal(schema)} AND a.grantee = (TABLE grantee) AND nspowner <> a.grantee)
-    OR EXISTS (SELECT FROM (${selectOwnDatabases}) own WHERE datname = current_database() AND ${literal(user)} = ANY (recorded)))`;
+    OR ${isRecorded(user)})`;
 
   return `WITH grantee AS (SELECT oid FROM pg_roles WHERE rolname = ${literal(user)}),
 namespace AS (SELECT oid, nspname, nspowner, nspacl FROM pg_namespace WHERE nspname = ${literal(schema)}),

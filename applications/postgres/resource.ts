@@ -14,6 +14,7 @@ import {
   secretText,
   z,
 } from '../../lib/index.ts';
+import { allowBatching, type BatchablePlan } from '../database-data/batch.ts';
 import { hasFailed, probeScript } from './probe.ts';
 import { inDatabase, psql } from './psql.ts';
 import { predictRequirements, type Requirement, toRefusal } from './requirements.ts';
@@ -31,8 +32,7 @@ export interface PostgresServerOptions {
 }
 
 /** What a resource must do on a server. */
-export interface Plan {
-  readonly changes: readonly Change[];
+export interface Plan extends BatchablePlan {
   /** A function, because it may salt a password. */
   sql(): string;
   /** What must hold before the changes can be made. An earlier step may still see to it. */
@@ -62,6 +62,8 @@ export interface Definition<Row> extends PostgresServerOptions {
   readonly row: z.ZodType<Row>;
   /** There is no row if the query has none, or if `database` does not exist. */
   plan(row: Row | undefined): Plan;
+  /** What its changes affect, for `reads` of other plans. Without it, the resource joins no batch. */
+  readonly writes?: readonly string[];
   /** Two resources with one name conflict if they differ in these. */
   readonly settings?: Readonly<Record<string, string | boolean | undefined>>;
   /** The arguments of the `…Absent` resource, without the port. Leave them out if it drops data. */
@@ -80,7 +82,7 @@ const serverRow = z.object({
 const notInstalled = 'it is not installed';
 
 export function serverResource<Row>(definition: Definition<Row>): Resource<PostgresState> {
-  const { kind, port, database } = definition;
+  const { kind, port, database, writes } = definition;
   const id = withPort(definition.name, port);
   if (port !== undefined && !fields.port.safeParse(port).success)
     throw badInput(`${kind} ${definition.name}: ${inspect(port)} is not a port`, { fix: 'use a number such as 5432' });
@@ -90,7 +92,7 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
   const sql = `${selectServer(definition)}\n${inTarget(selectRow)}`;
   const unmetOf = new WeakMap<readonly Change[], readonly Requirement[]>();
 
-  return {
+  const resource: Resource<PostgresState> = {
     kind,
     id,
     ...declare(definition, id),
@@ -134,6 +136,9 @@ export function serverResource<Row>(definition: Definition<Row>): Resource<Postg
       await host.run(psql(addressOf(port)), { stdin: secretText`${inTarget(state.sql())}\n`, what: `${kind} ${id}` });
     },
   };
+  return writes === undefined
+    ? resource
+    : allowBatching<Plan, { readonly error: string }>(resource, { server: withPort('PostgreSQL', port), writes });
 }
 
 const toError = ({ message, fix }: Diagnostic): ReturnType<typeof refused> => refused(message, { fix });

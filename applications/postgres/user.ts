@@ -80,6 +80,7 @@ export function postgresUser(name: string, options: PostgresUserOptions = {}): R
     users: roles,
     select: selectUser(name),
     row: userRow,
+    writes: [`user ${name}`],
     plan: (row) => planUser(name, options, prepared, userRow.parse(row)),
     settings: {
       login,
@@ -121,7 +122,8 @@ ${applyAdmission({ user: name })}
     ...memberships.statements,
   ];
   const faults = password !== undefined && desired('login') ? findBlockedLogin(name, row) : [];
-  return { changes, sql: () => ['BEGIN', ...statements(), 'COMMIT;'].join(';\n'), faults };
+  const reads = memberships.dependsOnRoles ? undefined : [`user ${name}`];
+  return { changes, sql: () => ['BEGIN', ...statements(), 'COMMIT;'].join(';\n'), faults, reads };
 }
 
 function findBlockedLogin(name: string, { isExpired, hasNoConnections }: UserRow): readonly Fault[] {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as my from '../../../entries/mysql.ts';
 import * as pg from '../../../entries/postgres.ts';
 import { fakeHosts } from '../../../entries/testing.ts';
-import { type AnyResource, sh, tasks } from '../../../lib/index.ts';
+import { type AnyResource, secret, sh, tasks } from '../../../lib/index.ts';
 import { host as inventoryHost } from '../../../lib/testing/hosts.ts';
 import { type Machine, machine } from '../../lib/resources/machine.ts';
 import { type Flavor, type MysqlServer, startMysql } from '../../support/mysql-server.ts';
@@ -16,6 +16,8 @@ import { type Build, startServer } from '../postgres/server.ts';
 export const servers = ['PostgreSQL', 'PostgreSQL 18', 'MariaDB', 'MySQL 8.4'] as const;
 export type ServerName = (typeof servers)[number];
 
+const password = secret('pw7f3a');
+
 async function openPostgres(build: Build) {
   const server = await startServer(build);
   await server.sql('CREATE USER shop');
@@ -25,11 +27,15 @@ async function openPostgres(build: Build) {
   return {
     isPostgres: true,
     box: server as Machine,
+    client: `${server.programs}/psql`,
+    socket: '',
     table: 'konverge.migrations',
     sleep: 'SELECT pg_sleep(1)',
     create,
     sql: (text: string, database = 'shop') => server.sql(text, database),
-    database: (name: string): AnyResource => pg.postgresDatabase(name, { owner: 'shop' }),
+    database: (name: string, options = {}): AnyResource => pg.postgresDatabase(name, { owner: 'shop', ...options }),
+    user: (name: string, options = {}): AnyResource => pg.postgresUser(name, { password, ...options }),
+    grant: (name: string, database: string): AnyResource => pg.postgresGrant(name, { database, access: 'read' }),
     migrations: (options, name = 'shop') => pg.postgresMigrations(name, options),
     restore: (options, name = 'shop') => pg.postgresRestore(name, options),
     dump: (options, name = 'shop') => pg.postgresDump(name, options),
@@ -59,11 +65,15 @@ async function openMysql(flavor: Flavor): ReturnType<typeof openPostgres> {
   return {
     isPostgres: false,
     box,
+    client: `${server.programs}/${flavor === 'MariaDB' ? 'mariadb' : 'mysql'}`,
+    socket,
     table: 'konverge_migrations',
     sleep: 'DO SLEEP(1)',
     create: (name) => server.sql(`DROP DATABASE IF EXISTS ${name}; CREATE DATABASE ${name};`),
     sql: (text, database = 'shop') => server.sql(`USE ${database}; ${text}`),
-    database: (name) => my.mysqlDatabase(name, { socket }),
+    database: (name, options) => my.mysqlDatabase(name, { socket, ...options }),
+    user: (name, options) => my.mysqlUser(name, { socket, password, ...options }),
+    grant: (name, database) => my.mysqlGrant(name, { socket, database, privileges: ['SELECT'] }),
     migrations: (options, name = 'shop') => my.mysqlMigrations(name, { socket, ...options }),
     restore: (options, name = 'shop') => my.mysqlRestore(name, { socket, ...options }),
     dump: (options, name = 'shop') => my.mysqlDump(name, { socket, ...options }),

@@ -12,7 +12,9 @@ import {
   refused,
   refuseFault,
   type Script,
+  sh,
   type Writer,
+  withBatchedWrite,
 } from '../../lib/index.ts';
 import { type CertificateAuthority, readAuthority, type Signer } from './authority.ts';
 import { describeClosedDirectories, printClosedDirectories } from './key-access.ts';
@@ -69,7 +71,7 @@ export function certificate(path: string, options: CertificateOptions): Resource
   const { names, days, usages, signer } = desired;
   const digest = hash('sha256', JSON.stringify([formatNames(names), days, usages, signer?.certificate.fingerprint256]));
 
-  return {
+  const resource: Resource<KeyPairState> = {
     kind: 'certificate',
     id: path,
     traits: { paths: 'write', hasOneContent: true },
@@ -121,7 +123,19 @@ export function certificate(path: string, options: CertificateOptions): Resource
       }
     },
   };
+  // A CA needs the public key first.
+  return signer === undefined ? allowBatching(resource, options.key) : resource;
 }
+
+/** Only a new pair is written in a batch, because the shell can confirm its state without a process. */
+const allowBatching = (resource: Resource<KeyPairState>, key: string): Resource<KeyPairState> =>
+  withBatchedWrite(resource, {
+    path: resource.id,
+    describe: ({ certificateFile, keyFile }: KeyPairState) =>
+      certificateFile.type === 'absent' && keyFile.type === 'absent'
+        ? { isAsProbed: sh`for path in ${[resource.id, key]}; do [ ! -e "$path" ] && [ ! -L "$path" ] || exit; done` }
+        : undefined,
+  });
 
 const isForeign = ({ certificates: [current], hasUnknownContent }: KeyPairState): boolean =>
   current === undefined ? hasUnknownContent : !isOwnCertificate(current);
@@ -219,7 +233,11 @@ function findReasonToReplace(state: KeyPairState, desired: DesiredCertificate): 
 }
 
 /** Returns what the certificate's file gets. The CA signs only the host's public key; all else comes from the project. */
-async function issue(host: Writer, key: string, { signer, ...terms }: DesiredCertificate): Promise<Parameters<typeof file>[1]> {
+async function issue(
+  host: Writer,
+  key: string,
+  { signer, ...terms }: DesiredCertificate,
+): Promise<Parameters<typeof file>[1]> {
   // Like a key, it is made in the temporary file, so the controller need not wait for it.
   if (signer === undefined) return { content: '', validate: (path) => writeSelfSigned(path, key, terms) };
 

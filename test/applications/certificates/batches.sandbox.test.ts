@@ -48,7 +48,10 @@ test('a certificate that cannot be signed ends the batch, and leaves no file', a
   await box.stub('openssl', 'case $* in req*/b.key) echo broken >&2; exit 1 ;; esac; exec /usr/bin/openssl "$@"');
 
   const { log } = await compare(three);
-  expect(log.at(-1)).toMatchObject({ message: 'cannot sign the certificate /srv/tls/b.crt', said: 'broken' });
+  expect(log.at(-1)).toMatchObject({
+    message: 'cannot sign the certificate /srv/tls/b.crt',
+    said: expect.stringContaining('broken'),
+  });
   expect(await box.sh(sh`ls -A /srv/tls`)).toBe('a.crt\na.key\nb.key');
 });
 

@@ -61,11 +61,10 @@ describe.each(['PostgreSQL', 'MariaDB'] as const)('%s', (name) => {
   });
 
   test('a resource sees what an earlier one has done, within a batch or before it', async () => {
-    const { compare, user, grant, database, isPostgres, socket } = await start(name);
-    const client = isPostgres ? sh`runuser -u postgres -- psql -c` : sh`mariadb --socket ${socket} -e`;
+    const { compare, user, grant, database, isPostgres, runSql } = await start(name);
     const createUser = command('create u2', {
-      run: sh`${client} ${isPostgres ? 'CREATE USER u2' : 'CREATE USER u2@localhost'} && : >/srv/done`,
-      unless: sh`[ -e /srv/done ] && ${client} ${isPostgres ? 'SET ROLE u2' : 'SHOW GRANTS FOR u2@localhost'}`,
+      run: sh`${runSql} ${isPostgres ? 'CREATE USER u2' : 'CREATE USER u2@localhost'}`,
+      unless: sh`${runSql} ${isPostgres ? 'SET ROLE u2' : 'SHOW GRANTS FOR u2@localhost'}`,
     });
 
     const { log } = await compare([
@@ -86,9 +85,9 @@ describe.each(['PostgreSQL', 'MariaDB'] as const)('%s', (name) => {
   });
 
   test('a write that fails ends the batch, and has its own error', async () => {
-    const { compare, user, grant, isPostgres } = await start(name);
-    // The server rejects a grant in a schema of its own, and a membership that closes a cycle.
-    const failing = isPostgres ? user('shop', { memberOf: 'u1' }) : grant('u1', 'information_schema');
+    const { compare, user, database, isPostgres } = await start(name);
+    // The server rejects a membership that closes a cycle, and a name that would be a path.
+    const failing = isPostgres ? user('shop', { memberOf: 'u1' }) : database('#mysql50#a/b');
 
     const { log } = await compare([user('u1', isPostgres ? { memberOf: 'shop' } : {}), failing, user('u3')]);
     expect(log.at(-1)).toMatchObject({ code: 'CommandFailed', place: { resource: `${failing.kind} ${failing.id}` } });

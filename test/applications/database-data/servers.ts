@@ -28,7 +28,8 @@ async function openPostgres(build: Build) {
     isPostgres: true,
     box: server as Machine,
     client: `${server.programs}/psql`,
-    socket: '',
+    /** Runs the SQL in its next argument. */
+    runSql: sh`runuser -u postgres -- psql -p ${server.port} -c`,
     table: 'konverge.migrations',
     sleep: 'SELECT pg_sleep(1)',
     create,
@@ -66,7 +67,7 @@ async function openMysql(flavor: Flavor): ReturnType<typeof openPostgres> {
     isPostgres: false,
     box,
     client: `${server.programs}/${flavor === 'MariaDB' ? 'mariadb' : 'mysql'}`,
-    socket,
+    runSql: sh`mariadb --socket ${socket} -e`,
     table: 'konverge_migrations',
     sleep: 'DO SLEEP(1)',
     create: (name) => server.sql(`DROP DATABASE IF EXISTS ${name}; CREATE DATABASE ${name};`),

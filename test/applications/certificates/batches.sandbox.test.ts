@@ -2,7 +2,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { certificate } from '../../../entries/certificates.ts';
 import { type AnyResource, sh } from '../../../lib/index.ts';
-import { seed } from '../../fuzz/property.ts';
+import { assertProperty } from '../../fuzz/property.ts';
 import { machine } from '../../lib/resources/machine.ts';
 import { batchHost } from '../batch-host.ts';
 
@@ -56,7 +56,6 @@ test('a certificate that cannot be signed ends the batch, and leaves no file', a
 });
 
 test.each([
-  ['is no PEM certificate', sh`echo text >b.crt`],
   ['holds a private key', sh`cat b.key >>b.crt`],
   ['is not a private key', sh`echo text >b.key`],
   ['is a symlink', sh`ln -sf a.crt b.crt`],
@@ -69,10 +68,26 @@ test.each([
   expect((await run(three)).log.at(-1)).toMatchObject({ message: expect.stringContaining(message), place });
 });
 
+test('among other certificates, a file with unknown content has the result of its own probe', async () => {
+  const { box, run, runOneByOne, reset } = await start();
+  const prepare = () => box.sh(sh`mkdir /srv/tls; echo text >/srv/tls/a.crt`);
+  await prepare();
+  const single = await runOneByOne(three);
+  await reset();
+  await prepare();
+
+  expect((await run(three)).log).toEqual(single);
+  expect(JSON.stringify(single)).toMatch(/is no PEM certificate|not written by konverge/);
+});
+
 test('after a kill within the batch, the next run converges and loses no handler', async () => {
   const { reset, expectRecovery } = await start();
-  for (const percent of fc.sample(fc.noBias(fc.integer({ min: 1, max: 100 })), { seed, numRuns: 3 })) {
-    await reset();
-    await expectRecovery(three, percent / 100);
-  }
+  await assertProperty(
+    [fc.noBias(fc.integer({ min: 1, max: 100 }))],
+    async (percent) => {
+      await reset();
+      await expectRecovery(three, percent / 100);
+    },
+    34,
+  );
 });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { type AnyResource, command, sh } from '../../../lib/index.ts';
-import { seed } from '../../fuzz/property.ts';
+import { assertProperty } from '../../fuzz/property.ts';
 import { batchHost } from '../batch-host.ts';
 import { open, type ServerName, stopServers } from './servers.ts';
 
@@ -119,9 +119,13 @@ describe.each(['PostgreSQL', 'MariaDB'] as const)('%s', (name) => {
 
   test('after a kill within the batch, the next run converges and loses no handler', async () => {
     const { reset, expectRecovery, pairs } = await start(name);
-    for (const percent of fc.sample(fc.noBias(fc.integer({ min: 1, max: 100 })), { seed, numRuns: 2 })) {
-      await reset();
-      await expectRecovery(pairs.slice(0, 4), percent / 100);
-    }
+    await assertProperty(
+      [fc.noBias(fc.integer({ min: 1, max: 100 }))],
+      async (percent) => {
+        await reset();
+        await expectRecovery(pairs.slice(0, 4), percent / 100);
+      },
+      50,
+    );
   });
 });

@@ -1,13 +1,14 @@
 import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { badInput } from '../core/errors.ts';
+import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
+import { secret } from '../core/secret.ts';
 import { requireText } from '../core/text.ts';
-import { isValidRecipient } from './age.ts';
+import { encrypt, isValidRecipient } from './age.ts';
 
 /**
  * Returns the recipients from the command line, or else from the recipients file.
- * @throws BadInput if there are none, or one is invalid
+ * @throws BadInput if there are none, one is invalid, or age refuses their combination
  */
 export async function findRecipients(requested: readonly string[], file: string): Promise<readonly string[]> {
   const fromFlags = requested.map((recipient) => ({ recipient, source: '--recipient' }));
@@ -20,7 +21,15 @@ export async function findRecipients(requested: readonly string[], file: string)
   for (const { recipient, source } of entries) {
     if (!(await isValidRecipient(recipient))) throw invalidRecipientError(recipient, source);
   }
-  return entries.map(({ recipient }) => recipient);
+  const recipients = entries.map(({ recipient }) => recipient);
+  // age refuses some combinations of valid keys, and `edit` must learn of that before the user has edited anything.
+  await encrypt(secret(''), recipients).catch((cause: unknown) => {
+    throw badInput(`${fromFlags.length > 0 ? '--recipient' : file}: ${errorMessage(cause)}`, {
+      cause,
+      fix: 'use either only post-quantum keys (age1pq1…) or none',
+    });
+  });
+  return recipients;
 }
 
 /** Returns the distinct keys of a list, without validating them. A missing list has none. */

@@ -48,6 +48,8 @@ export interface SshdOptions {
   readonly accounts?: readonly Account[];
   /** The log file. */
   readonly log?: string;
+  /** The absolute path of sshd. */
+  readonly program?: string;
 }
 
 /** Starts a real sshd on a free port of 127.0.0.1, with its files in a temporary directory and its accounts in a mount namespace. */
@@ -58,6 +60,7 @@ export async function startSshd({
   wrap = ownRun ? ['unshare', '--mount', 'sh', '-c', withPrivateRun, 'sh'] : [],
   accounts = [],
   log = '/dev/null',
+  program = '/usr/sbin/sshd',
 }: SshdOptions = {}): Promise<Sshd> {
   const folder = mkdtempSync(join(tmpdir(), 'konverge-sshd-'));
   const port = await freePort();
@@ -74,7 +77,7 @@ export async function startSshd({
   const prepare = join(folder, 'prepare.sh');
   writeFileSync(prepare, `${createAccountsScript(accounts)}mkdir -p /run/sshd\nexec "$@"\n`, { mode: 0o600 });
   // `wrap` may enter the mount namespace of a sandbox, or none.
-  const inNamespace = ['unshare', '--mount', ...wrap, 'sh', prepare];
+  const inNamespace = ['unshare', '--mount', ...wrap, 'sh', prepare, program];
   let daemon = await launch(folder, port, inNamespace, log);
   const stop = async (): Promise<void> => {
     for (const pid of descendants(daemon.pid ?? 0)) kill(pid);
@@ -142,9 +145,9 @@ function sshdConfig(folder: string, port: number, hostKeys: readonly string[], c
 
 const withPrivateRun = 'mount -t tmpfs none /run && mkdir /run/sshd && exec "$@"';
 
-async function launch(folder: string, port: number, wrap: readonly string[], log: string): Promise<ChildProcess> {
-  const sshd = ['/usr/sbin/sshd', '-D', '-E', log, '-f', join(folder, 'sshd_config')];
-  const [program = '', ...args] = [...wrap, ...sshd];
+async function launch(folder: string, port: number, command: readonly string[], log: string): Promise<ChildProcess> {
+  const options = ['-D', '-E', log, '-f', join(folder, 'sshd_config')];
+  const [program = '', ...args] = [...command, ...options];
   const errors = join(folder, 'errors');
   const stderr = openSync(errors, 'w');
   const daemon = spawn(program, args, { stdio: ['ignore', 'ignore', stderr] });

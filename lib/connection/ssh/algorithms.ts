@@ -5,6 +5,8 @@ import { type KnownKey, preferredAlgorithms } from './host-keys.ts';
 
 // What ssh2 offers by default.
 const keyExchanges: readonly KexAlgorithm[] = [
+  // @types/ssh2 describes ssh2 1, which lacks this one.
+  'mlkem768x25519-sha256' as KexAlgorithm,
   'curve25519-sha256@libssh.org',
   'curve25519-sha256',
   'ecdh-sha2-nistp256',

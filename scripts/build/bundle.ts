@@ -72,6 +72,7 @@ const nativeAddons: Plugin = {
 /** Packages that are large and rarely used, or cannot be bundled. Bundling the others saves resolving many small files. */
 const external = [
   '@peculiar/x509',
+  '@scure/base',
   'age-encryption',
   'cpu-features',
   'listr2',

@@ -1,6 +1,6 @@
 import { badInput } from '../../lib/core/errors.ts';
-import { isSecret, reveal } from '../../lib/core/secret.ts';
-import { withDecryption } from '../../lib/inventory/decryption.ts';
+import { composedSecret, isSecret, reveal } from '../../lib/core/secret.ts';
+import { type PlaintextLookup, withDecryption } from '../../lib/inventory/decryption.ts';
 import { inventoryError } from '../../lib/inventory/problems.ts';
 import { treeAt } from '../../lib/inventory/tree.ts';
 import { parseVarsFile } from '../../lib/inventory/vars-file.ts';
@@ -16,10 +16,14 @@ export async function show(args: readonly string[], { env, program }: SecretsCon
 
   const path = parseKey(key);
   const bytes = readFileArgument(file, 'pass the path of a vars file');
-  const { tree, problems } = await withDecryption(createDecryptor(env), (decrypt) =>
-    parseVarsFile(bytes, { file, env, decrypt }),
-  );
-  // The other values may have other readers.
+  const decryptor = createDecryptor(env);
+  // Each `!age` value is read as its ciphertext, so that only the requested one is decrypted.
+  const { tree, problems } = await withDecryption(decryptor, (lookUp) => {
+    const decrypt: PlaintextLookup = (age, kind, source) =>
+      kind === 'file' ? lookUp(age, kind, source) : { text: composedSecret(age.toString()) };
+    return parseVarsFile(bytes, { file, env, decrypt });
+  });
+  // The other values may need variables or files that are missing here.
   const relevant = problems.filter((problem) => tree === undefined || problem.path.join('.') === path.join('.'));
   if (tree === undefined || relevant.length > 0) throw inventoryError(relevant, 0);
 
@@ -30,6 +34,12 @@ export async function show(args: readonly string[], { env, program }: SecretsCon
     });
   }
 
-  const text = node.source ?? String(isSecret(node.value) ? reveal(node.value) : node.value);
-  return text.includes('\n') ? text : `${text}\n`;
+  const stored = node.source ?? String(isSecret(node.value) ? reveal(node.value) : node.value);
+  if (node.encrypted !== 'value') return endSingleLine(stored);
+
+  const result = await decryptor(Buffer.from(stored), 'value', file);
+  if (result.text !== undefined) return endSingleLine(reveal(result.text));
+  throw inventoryError([{ origin: node.origin, path, message: result.problem, fix: result.fix }], 0);
 }
+
+const endSingleLine = (text: string): string => (text.includes('\n') ? text : `${text}\n`);

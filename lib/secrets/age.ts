@@ -1,9 +1,11 @@
+import { createPrivateKey, type webcrypto } from 'node:crypto';
 import { createInterface } from 'node:readline';
 import { Writable } from 'node:stream';
 import { isatty } from 'node:tty';
 import type { Decrypter, Encrypter } from 'age-encryption';
-import { interrupted } from '../core/errors.ts';
-import { ownsProcess } from '../core/run.ts';
+import { errorMessage, interrupted } from '../core/errors.ts';
+import { memoize } from '../core/memoize.ts';
+import { ownsProcess, wholeRunState } from '../core/run.ts';
 import { reveal, type Secret, secret } from '../core/secret.ts';
 
 /** The first bytes of an age file, in binary and in ASCII armor (https://age-encryption.org/v1). */
@@ -25,9 +27,18 @@ async function createEncrypter(recipients: readonly string[]): Promise<Encrypter
   return encrypter;
 }
 
+/** Given an X25519 identity as text, the library would import it again for each ciphertext. */
+async function importIdentity(identity: Secret<string>): Promise<string | webcrypto.CryptoKey> {
+  const text = reveal(identity);
+  if (!text.startsWith('AGE-SECRET-KEY-1')) return text;
+  const { bytes } = (await import('@scure/base')).bech32.decodeToBytes(text);
+  const key = createPrivateKey({ key: Buffer.from(bytes), format: 'raw-private', asymmetricKeyType: 'x25519' });
+  return key.toCryptoKey('X25519', false, ['deriveBits']);
+}
+
 async function createDecrypter(identities: readonly Secret<string>[]): Promise<Decrypter> {
   const decrypter = new (await loadAge()).Decrypter();
-  for (const identity of identities) decrypter.addIdentity(reveal(identity));
+  for (const identity of identities) decrypter.addIdentity(await importIdentity(identity));
   return decrypter;
 }
 
@@ -45,11 +56,47 @@ async function countRecipients(bytes: Buffer): Promise<number> {
   return header.split('\n').filter((line) => /^-> (?!\S*-grease\b)/.test(line)).length;
 }
 
-/** Decrypts an age file. @throws Error if no identity matches, an identity is invalid or the file is damaged */
-export async function decrypt(bytes: Buffer, identities: readonly Secret<string>[]): Promise<Buffer> {
-  const file = await removeArmor(bytes);
-  return Buffer.from(await (await createDecrypter(identities)).decrypt(file));
+/** One identity, which decrypts each ciphertext once. */
+interface Reader {
+  readonly recipient: string;
+  /** Resolves to undefined if the file is not encrypted for this identity. Rejects if it is damaged. */
+  readonly decrypt: (bytes: Buffer) => Promise<Buffer | undefined>;
 }
+
+async function createReader(identity: Secret<string>): Promise<Reader> {
+  const recipient = await deriveRecipient(identity);
+  const decrypter = await createDecrypter([identity]);
+  async function tryDecrypt(bytes: Buffer): Promise<Buffer | undefined> {
+    try {
+      return Buffer.from(await decrypter.decrypt(await removeArmor(bytes)));
+    } catch (error) {
+      if (errorMessage(error).startsWith('no identity matched')) return undefined;
+      throw error;
+    }
+  }
+  return { recipient, decrypt: memoize(tryDecrypt, (bytes) => bytes.toString('latin1'), Infinity) };
+}
+
+const getReaderLoader = wholeRunState(() => memoize(createReader, (identity) => reveal(identity), Infinity));
+
+const loadReaders = (identities: readonly Secret<string>[]): Promise<readonly Reader[]> =>
+  Promise.all(identities.map((identity) => getReaderLoader()(identity)));
+
+/**
+ * Decrypts an age file, or returns undefined if no identity matches.
+ * @throws Error if an identity is invalid or the file is damaged
+ */
+export async function decrypt(bytes: Buffer, identities: readonly Secret<string>[]): Promise<Buffer | undefined> {
+  for (const reader of await loadReaders(identities)) {
+    const plain = await reader.decrypt(bytes);
+    if (plain !== undefined) return plain;
+  }
+  return undefined;
+}
+
+/** Returns the public keys of the identities. @throws Error if one is invalid */
+export const listRecipients = async (identities: readonly Secret<string>[]): Promise<readonly string[]> =>
+  (await loadReaders(identities)).map(({ recipient }) => recipient);
 
 /** All that can be known about the readers of a ciphertext. */
 export interface KnownReaders {
@@ -64,12 +111,9 @@ export interface KnownReaders {
 export async function inspectReaders(bytes: Buffer, identities: readonly Secret<string>[]): Promise<KnownReaders> {
   const own = new Set<string>();
   const excluded = new Set<string>();
-  for (const identity of identities) {
-    const keys = await decrypt(bytes, [identity]).then(
-      () => own,
-      () => excluded,
-    );
-    keys.add(await deriveRecipient(identity));
+  for (const reader of await loadReaders(identities)) {
+    const plain = await reader.decrypt(bytes).catch(() => undefined);
+    (plain === undefined ? excluded : own).add(reader.recipient);
   }
   return { count: await countRecipients(bytes), own: [...own], excluded: [...excluded] };
 }
@@ -106,7 +150,7 @@ export async function deriveRecipient(identity: Secret<string>): Promise<string>
   return identityToRecipient(reveal(identity));
 }
 
-/** Generates an X25519 identity (`AGE-SECRET-KEY-1…`). */
+/** Generates an X25519 identity (`AGE-SECRET-KEY-1…`). A post-quantum one could not join a list of such keys. */
 export async function generateIdentity(): Promise<Secret<string>> {
   const { generateX25519Identity } = await loadAge();
   return secret(await generateX25519Identity());

@@ -4,7 +4,7 @@ import { asKonvergeError, errorMessage } from '../core/errors.ts';
 import { composedSecret, type Secret, secret } from '../core/secret.ts';
 import { decodeText } from '../core/text.ts';
 import { quote } from '../script/sh.ts';
-import { decrypt, deriveRecipient } from './age.ts';
+import { decrypt, listRecipients } from './age.ts';
 import { type Environment, findIdentities, isIdentityConfigured } from './identity.ts';
 import { recordCiphertext } from './reader-notes.ts';
 import { displayPath, recipientsFile, recipientsFileOf, rekeyPathOf } from './recipients-location.ts';
@@ -42,31 +42,28 @@ export function createDecryptor(env: Environment): Decryptor {
 
     try {
       const bytes = await decrypt(age, identities);
+      if (bytes === undefined) return await describeMismatch(identities, source);
       if (kind === 'value') return { text: secret(bytes.toString('utf8')) };
       const decoded = decodeText(bytes);
       if (decoded.text !== undefined) return { text: composedSecret(decoded.text) };
       return { problem: `when decrypted, ${decoded.problem}`, fix: `decrypt it, ${decoded.fix}, and encrypt it again` };
     } catch (error) {
-      return describeFailure(errorMessage(error), identities, source);
+      return {
+        problem: `cannot be decrypted: ${errorMessage(error)}`,
+        fix: 'encrypt it again with `npx konverge secrets encrypt`; the data is damaged or truncated',
+      };
     }
   };
 }
 
-async function describeFailure(
-  message: string,
+async function describeMismatch(
   identities: readonly Secret<string>[],
   source: string | undefined,
 ): Promise<DecryptResult> {
-  if (message.startsWith('no identity matched')) {
-    return {
-      problem: 'is not encrypted for your age identity',
-      fix: `use the identity of one of its readers, or ask one to ${describeGrant(source)}`,
-      ownKeys: await Promise.all(identities.map(deriveRecipient)),
-    };
-  }
   return {
-    problem: `cannot be decrypted: ${message}`,
-    fix: 'encrypt it again with `npx konverge secrets encrypt`; the data is damaged or truncated',
+    problem: 'is not encrypted for your age identity',
+    fix: `use the identity of one of its readers, or ask one to ${describeGrant(source)}`,
+    ownKeys: await listRecipients(identities),
   };
 }
 

@@ -46,10 +46,9 @@ export interface ReaderFindings {
 /** Returns a finding for each list and each way in which the readers of its files differ from it. */
 export async function compareReaders(root: string): Promise<ReaderFindings> {
   const differences: Difference[] = [];
-  for (const ciphertext of getCiphertexts().values()) {
+  for (const [file, ciphertexts] of groupBy([...getCiphertexts().values()], (ciphertext) => ciphertext.file)) {
     // A run needs no list, so one that cannot be read is no error.
-    const difference = await compareWithList(ciphertext, resolveLinks(root)).catch(() => undefined);
-    if (difference !== undefined) differences.push(difference);
+    differences.push(...(await compareWithList(file, ciphertexts, resolveLinks(root)).catch(() => [])));
   }
 
   return {
@@ -67,29 +66,39 @@ const summarize = (differences: readonly Difference[]): readonly Fault[] =>
     }),
   );
 
-async function compareWithList({ file, bytes, identities }: Ciphertext, root: string): Promise<Difference | undefined> {
+async function compareWithList(
+  file: string,
+  ciphertexts: readonly Ciphertext[],
+  root: string,
+): Promise<readonly Difference[]> {
   // An argument of `-e` has no list, and neither has a pipe.
-  if (!existsSync(file) || !statSync(file).isFile()) return undefined;
+  if (!existsSync(file) || !statSync(file).isFile()) return [];
 
   const real = resolveLinks(file);
   const list = expectedListOf(real, root);
   const linkList = expectedListOf(file, root);
   if (hasReaderBeyond(linkList, list, root)) {
-    return {
-      file,
-      message: `a link leads to the readers in ${displayPath(list)}, which lacks a key of ${displayPath(linkList)}`,
-      step: 'give the secrets a file that is not shared, or list all their readers beside the real file',
-    };
+    const message = `a link leads to the readers in ${displayPath(list)}, which lacks a key of ${displayPath(linkList)}`;
+    const step = 'give the secrets a file that is not shared, or list all their readers beside the real file';
+    return [{ file, message, step }];
   }
 
   const keys = listKeys(list);
-  if (keys.length === 0) return undefined;
+  if (keys.length === 0) return [];
 
-  const readers = await inspectReaders(bytes, identities);
-  const message = describeDifference(readers, keys, displayPath(list));
-  const isLeak = readers.count > keys.length || readers.own.some((key) => !keys.includes(key));
+  const listName = displayPath(list);
   const step = `run \`npx konverge secrets rekey ${quote(displayPath(rekeyPathOf(real, list)))}\``;
-  return message === undefined ? undefined : { file: real, message, step, isLeak };
+  const differences: Difference[] = [];
+  for (const { bytes, identities } of ciphertexts) {
+    // The loader of the vars reports a damaged ciphertext.
+    const readers = await inspectReaders(bytes, identities).catch(() => undefined);
+    const message = readers && describeDifference(readers, keys, listName);
+    if (readers === undefined || message === undefined) continue;
+
+    const isLeak = readers.count > keys.length || readers.own.some((key) => !keys.includes(key));
+    differences.push({ file: real, message, step, isLeak });
+  }
+  return differences;
 }
 
 /** A key that was replaced by another shows only if the user has one of them. */

@@ -49,6 +49,7 @@ const packageOwners: Readonly<Record<string, string | readonly string[]>> = {
   ejs: 'lib/play',
   'ipaddr.js': 'lib/core',
   'age-encryption': 'lib/secrets',
+  '@scure/base': 'lib/secrets',
   '@peculiar/x509': 'applications',
   'reflect-metadata': 'applications',
   'jsonc-parser': ['lib/resources', 'lib/cli'],

@@ -59,7 +59,8 @@ export function createProject({ files = {}, env = {}, input = '', replies, folde
 }
 
 export const decryptText = async (armored: string, identity = mine): Promise<string> =>
-  (await decrypt(Buffer.from(armored), [secret(identity.key)])).toString('utf8');
+  (await decrypt(Buffer.from(armored), [secret(identity.key)]))?.toString('utf8') ??
+  Promise.reject(new Error('no identity matched'));
 export const captureBadInput = async (pending: Promise<unknown>): Promise<string> => {
   const error = await pending.then(() => undefined, asKonvergeError);
   return error?.code === 'BadInput' ? `${error.message} → ${error.details.fix ?? ''}` : `not refused: ${String(error)}`;

@@ -40,7 +40,7 @@ test('the value prompt does not echo and supports backspace', async () => {
   expect(terminal.screen()).not.toContain('sesa');
   const [value] = findAgeValues(readFileSync(file, 'utf8'), file);
   const plain = await decrypt(Buffer.from(value?.armored ?? ''), [secret(mine.key)]);
-  expect(plain.toString()).toBe('open-sesame');
+  expect(plain?.toString()).toBe('open-sesame');
 });
 
 test('Ctrl-C at the prompt exits with 130', async () => {

@@ -5,6 +5,8 @@ import { type DecodedText, decodeText, type TextProblem } from './text.ts';
 
 /** An inventory of 5,000 hosts has about 1 MB. */
 export const maxInputMebibytes = 16;
+/** For a plan or a journal. A planned change has about 300 bytes. */
+export const maxStateMebibytes = 256;
 const chunkSize = 64 * 1024;
 
 /** Reads and decodes a file that the user wrote. */

@@ -1,8 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { appendFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
+import { maxStateMebibytes, readInputFile } from '../core/input-file.ts';
 import { checkFormatVersion } from '../core/stored-format.ts';
 import { selectionSchema } from './selection.ts';
 
@@ -78,11 +79,16 @@ export function createJournal(
   };
 }
 
-/** Returns the last run of this playbook on this inventory, if there is one. @throws BadInput for a newer format */
+/** Returns the last run of this playbook on this inventory, if there is one. @throws BadInput for an unreadable file or a newer format */
 export function readLastRun(directory: string, playbook: string, inventory: string): PastRun | undefined {
   for (const name of listJournals(directory).toReversed()) {
     const path = join(directory, name);
-    const text = readFileSync(path, 'utf8');
+    const bytes = readInputFile(path, maxStateMebibytes);
+    if (!Buffer.isBuffer(bytes))
+      throw badInput(`--resume: ${path} ${bytes.problem}`, { fix: 'delete that file, or run without --resume' });
+
+    // A crash may have cut the last line within a character.
+    const text = bytes.toString('utf8');
     // The newer journal may belong to this playbook, in which case older ones are out of date.
     const newer = checkFormatVersion('journal', `--resume: ${path}`, text.split('\n', 1)[0] ?? '');
     if (newer !== undefined) throw badInput(newer.message, { fix: `${newer.fix}, or run without --resume` });

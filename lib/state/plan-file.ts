@@ -1,12 +1,14 @@
-import { accessSync, constants, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, statSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { z } from 'zod';
 import { badInput, errorMessage } from '../core/errors.ts';
+import { maxStateMebibytes, readInputFile } from '../core/input-file.ts';
 import { getOwn, omitUndefined } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { redact } from '../core/secret.ts';
 import { checkFormatVersion, describeVersionChange, formatVersions } from '../core/stored-format.ts';
 import { printableJson } from '../core/terminal.ts';
+import { decodeText, requireText } from '../core/text.ts';
 import type { HostView } from '../inventory/types.ts';
 import { listFormerVars } from '../migrations/former-defaults.ts';
 import type { RunEvent } from '../report/events.ts';
@@ -128,12 +130,16 @@ export function readPlan(path: string, playbook: string): Plan {
 }
 
 function readJson(path: string): { readonly text: string; readonly json: unknown } {
+  const fix = 'create one with --check --out FILE';
+  const bytes = readInputFile(path, maxStateMebibytes);
+  if (!Buffer.isBuffer(bytes))
+    throw badInput(`--plan ${path} ${bytes.problem}`, { fix: `${fix}; for fewer hosts, add --limit` });
+
+  const text = requireText(`--plan ${path}`, decodeText(bytes));
   try {
-    const text = readFileSync(path, 'utf8');
     return { text, json: JSON.parse(text) };
-  } catch (error) {
-    const reason = error instanceof SyntaxError ? 'is not valid JSON' : 'cannot be read';
-    throw badInput(`--plan ${path} ${reason}`, { cause: error, fix: 'create one with --check --out FILE' });
+  } catch (cause) {
+    throw badInput(`--plan ${path} is not valid JSON`, { cause, fix });
   }
 }
 

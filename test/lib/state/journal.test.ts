@@ -1,4 +1,4 @@
-import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -80,4 +80,10 @@ it('a completed run cannot be resumed, and the error gives its completion time',
   expect(requireResumableRun(last(), 'site').at).toBe(header(1).at);
   journal.end();
   expect(() => requireResumableRun(last(), 'site')).toThrow(`completed at ${last()?.completed}`);
+});
+
+it('stops reading a journal at the limit', () => {
+  createJournal(folder, header(1), []);
+  symlinkSync('/dev/zero', join(folder, 'z.jsonl'));
+  expect(last).toThrow('z.jsonl is larger than the limit of 256 MiB');
 });

@@ -71,6 +71,7 @@ describe('--check --out, then --plan', () => {
     [['--out', 'x.json'], '--check --out x.json'],
     [['--plan', 'hosts.ts'], '--check --out FILE'],
     [['--plan', 'nowhere.json'], 'cannot be read'],
+    [['--plan', '/dev/zero'], 'is larger than the limit of 256 MiB'],
     [['--plan', 'package.json'], 'create one: --check --out package.json'],
     [['--plan', 'x', '--tags', 'first'], '--plan without --tags'],
     [['--plan', 'x', '--limit', 'h1', '--start-at', 'last'], '--plan without --limit and --start-at'],

@@ -1,6 +1,5 @@
 // Decodes and parses a manifest, and names its file in errors.
 
-import { isUtf8 } from 'node:buffer';
 import { asKonvergeError, badInput } from '../../lib/index.ts';
 import { decodeText, memoize, readInputFile, requireText } from '../../lib/internal.ts';
 import { manifestDocuments } from '../manifests/documents.ts';
@@ -14,25 +13,12 @@ export function readManifestFile(path: string): string {
   return Buffer.isBuffer(bytes) ? decodeManifest(path, bytes) : requireText(path, bytes);
 }
 
-/** As in a vars file, bytes of another encoding are accepted only in comments. @throws BadInput that names the file */
+/** @throws BadInput that names the file */
 export function decodeManifest(origin: string, bytes: Buffer): string {
   const decoded = decodeText(bytes);
-  if (decoded.text === undefined) {
-    const line = decoded.line === undefined ? '' : `, at line ${decoded.line}`;
-    throw badInput(`${origin}: the manifest ${decoded.problem}${line}`, { fix: decoded.fix });
-  }
-  const { text } = decoded;
-  if (
-    !text.includes('\uFFFD') ||
-    isUtf8(bytes) ||
-    !JSON.stringify(parseManifestDocuments(origin, text)).includes('\uFFFD')
-  )
-    return text;
-  const lines = text.split('\n');
-  const index = [/^[^#]*\uFFFD/, /\uFFFD/].map((at) => lines.findIndex((line) => at.test(line))).find((i) => i >= 0);
-  throw badInput(`${origin}: line ${(index ?? 0) + 1} of the manifest contains bytes that are not UTF-8`, {
-    fix: 'save the file as UTF-8',
-  });
+  if (decoded.text !== undefined) return decoded.text;
+  const line = decoded.line === undefined ? '' : `, at line ${decoded.line}`;
+  throw badInput(`${origin}: the manifest ${decoded.problem}${line}`, { fix: decoded.fix });
 }
 
 const parseCached = memoize((text: string) => parseKubeObjects(text));

@@ -4,7 +4,7 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { decodeWholeText, requireText } from '../core/text.ts';
+import { requireText } from '../core/text.ts';
 import { findUpwards } from './program.ts';
 
 const specs = z.record(z.string(), z.string());
@@ -99,7 +99,7 @@ function listPackageFolders(start: string): readonly string[] {
 const findDependency = (manifest: Manifest, name: string): string | undefined =>
   manifest.dependencies?.[name] ?? manifest.devDependencies?.[name];
 
-const readText = (path: string): string => requireText(path, readTextFile(path, decodeWholeText));
+const readText = (path: string): string => requireText(path, readTextFile(path));
 
 function readManifest(folder: string): Manifest {
   const path = join(folder, 'package.json');

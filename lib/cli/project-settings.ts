@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { badInput, type Diagnostic } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
 import type { ProjectSettings } from '../core/run.ts';
-import { decodeWholeText, requireText } from '../core/text.ts';
+import { requireText } from '../core/text.ts';
 import { findUpwards } from './program.ts';
 
 interface SettingsResult {
@@ -52,7 +52,7 @@ export function readProjectSettings(start: string): SettingsResult {
 }
 
 function readManifest(file: string): unknown {
-  const text = requireText(file, readTextFile(file, decodeWholeText));
+  const text = requireText(file, readTextFile(file));
   try {
     return JSON.parse(text);
   } catch (cause) {

@@ -1,6 +1,6 @@
 import { resolve } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
-import { type DecodedText, decodeWholeText } from '../core/text.ts';
+import { type DecodedText, decodeText } from '../core/text.ts';
 import { isAgeFile } from '../secrets/age.ts';
 import type { LocatedProblem } from './problems.ts';
 import type { LeafTree, Origin, VarPath } from './tree.ts';
@@ -29,5 +29,5 @@ function readText(path: string): DecodedText {
     const fix = 'encrypt the text into the var instead: npx konverge secrets encrypt --in VARS_FILE --key VAR <FILE';
     return { problem: 'is encrypted, which !file does not support', fix };
   }
-  return decodeWholeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
+  return decodeText(bytes, /\.(?:ya?ml|json|toml|conf|pem|crt|key|pub)$/i.test(path) ? 'data' : 'any');
 }

@@ -1,23 +1,13 @@
-import { isUtf8 } from 'node:buffer';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
-import { fault, reportFault } from '../core/faults.ts';
 import { readTextFile } from '../core/input-file.ts';
 import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
-import {
-  type DecodedText,
-  decodeLeniently,
-  decodeWholeText,
-  formatTextProblem,
-  requireText,
-  type TextProblem,
-} from '../core/text.ts';
-import { warn } from '../core/warning.ts';
+import { decodeText, requireText } from '../core/text.ts';
 import type { HostHandle } from './role.ts';
 
 type Target = Pick<HostHandle, 'host' | 'facts'>;
@@ -77,13 +67,13 @@ function render(request: TemplateRequest, data: object): string {
 }
 
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
-  const text = readEjsTemplate(path);
+  const text = readTemplate(path);
   if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
     throw badInput(`template ${name} has Jinja tags, which would be copied as text`, {
       fix: "to render them, pass jinja(vars) from 'konverge/ansible' as its data; to keep them, rename the file",
     });
   try {
-    const includer: ejs.IncluderCallback = (written, found) => ({ template: readEjsTemplate(found ?? written) });
+    const includer: ejs.IncluderCallback = (written, found) => ({ template: readTemplate(found ?? written) });
     return ejs.compile(text, { filename: path, escape, includer, async: false });
   } catch (error) {
     // The remaining lines only recommend a linter.
@@ -96,8 +86,12 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
 }
 
 /** Removes what Windows editors and Git for Windows add: after CR or a byte order mark, `#!/bin/sh` names no program. */
-export function readTemplate(path: string, decode: (bytes: Buffer) => DecodedText = decodeWholeText): string {
-  if (existsSync(path)) return requireText(`template ${path}`, readTextFile(path, decode));
+export function readTemplate(path: string): string {
+  if (existsSync(path))
+    return requireText(
+      `template ${path}`,
+      readTextFile(path, (bytes) => decodeText(bytes, 'any')),
+    );
   // Ansible's roles may keep a template in files/, or in the role's directory.
   const [, role = '', name = ''] = /^(.*)\btemplates\/(.*)$/.exec(path) ?? [];
   const other = [`files/${name}`, name].find((candidate) => name !== '' && existsSync(join(role, candidate)));
@@ -107,29 +101,6 @@ export function readTemplate(path: string, decode: (bytes: Buffer) => DecodedTex
         ? "put the file in the role's templates/ directory and set `dir` in defineRole"
         : `the role has ${other}: name it as '../${other}', or move it to templates/`,
   });
-}
-
-const readEjsTemplate = (path: string): string =>
-  readTemplate(path, (bytes) => decodeLeniently(bytes, (found) => reportEncoding(path, bytes, found)));
-
-const commentLine = /^\s*(?:#|;|\/\/|\/\*|\* |--|<!--|<%#)/;
-
-/** A byte that is not UTF-8 reaches the host as U+FFFD, which is harmless only in a comment. */
-function reportEncoding(path: string, bytes: Buffer, found: TextProblem): void {
-  const lines = bytes.toString('latin1').split('\n');
-  const index = lines.findIndex((line) => !commentLine.test(line) && !isUtf8(Buffer.from(line, 'latin1')));
-  if (index < 0) {
-    const problem = formatTextProblem(`template ${path}`, found);
-    warn(`${problem}, but is rendered as UTF-8 text; if that is wrong, ${found.fix}`, 'template-encoding');
-    return;
-  }
-
-  reportFault(
-    fault('template-encoding', {
-      message: `template ${path}:${index + 1} is not valid UTF-8, so the host would get other characters`,
-      fix: 'save it as UTF-8, or copy it unchanged with file() and `from`',
-    }),
-  );
 }
 
 // By default EJS escapes for HTML and prints undefined as an empty string. Both are wrong for configuration files.

@@ -48,6 +48,7 @@ const packageOwners: Readonly<Record<string, string | readonly string[]>> = {
   'fast-string-truncated-width': 'lib/report',
   ejs: 'lib/play',
   'ipaddr.js': 'lib/core',
+  '@exodus/bytes/encoding-lite.js': 'lib/core',
   'age-encryption': 'lib/secrets',
   '@scure/base': 'lib/secrets',
   '@peculiar/x509': 'applications',

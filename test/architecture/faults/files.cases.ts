@@ -1,7 +1,4 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { defineRole, download, file, line, sh, z } from '../../../lib/index.ts';
-import { planRole } from '../../../lib/testing/plan.ts';
+import { download, file, line, sh } from '../../../lib/index.ts';
 import { serve } from '../../support/file-server.ts';
 import { sandboxHost } from '../../support/sandbox-host.ts';
 import { ensuring, type FaultCases } from './case.ts';
@@ -30,16 +27,5 @@ export const cases: FaultCases = {
   async 'ignored-file'() {
     const { run } = await sandboxHost();
     await run(ensuring(() => [file('/etc/cron.d/db.backup', { content: '' })]));
-  },
-  'template-encoding'(folder) {
-    mkdirSync(join(folder, 'templates'), { recursive: true });
-    writeFileSync(join(folder, 'templates/motd.ejs'), 'Grüße\n', 'latin1');
-    const motd = defineRole({
-      name: 'motd',
-      dir: folder,
-      vars: z.object({}),
-      run: ({ ensure, template }) => ensure(file('/etc/motd', { content: template('motd.ejs', {}) })),
-    });
-    return planRole(motd({}));
   },
 };

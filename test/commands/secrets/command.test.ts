@@ -258,7 +258,7 @@ describe('rekey', () => {
     expect(await run('rekey')).toMatch(/web1\/vault: 1 value\n/);
     expect(read('host_vars/web1/vault')).toMatch(/^# é\npass: !age/);
     writeFileSync(at('group_vars/all.yaml'), text, 'latin1');
-    expect(await captureBadInput(run('rekey'))).toContain('all.yaml is not valid UTF-8');
+    expect(await captureBadInput(run('rekey'))).toContain('all.yaml:1 is not valid UTF-8');
     writeFileSync(at('group_vars/all.yaml'), Buffer.concat([Buffer.from(text, 'utf16le'), Buffer.from('a: 1\n')]));
     expect(await captureBadInput(run('rekey'))).toContain('UTF-16');
   });

@@ -46,13 +46,12 @@ test.each([
   ['UTF-8 with a byte order mark', Buffer.from(windowsText)],
   ['UTF-16LE', Buffer.from(windowsText, 'utf16le')],
   ['UTF-16BE', Buffer.from(windowsText, 'utf16le').swap16()],
-  ['Latin-1 only in a comment', Buffer.concat([Buffer.from('# Büro\n', 'latin1'), Buffer.from(configMap('Büro'))])],
 ])('reads a manifest in %s', async (_, bytes) => {
   expect((await load({ 'a.yaml': bytes })).objects).toMatchObject([{ data: { title: 'Büro' } }]);
 });
 
 test.each([
-  [Buffer.from(`# ü\n${configMap('Büro')}`, 'latin1'), 'a.yaml: line 6 of the manifest contains bytes that are not'],
+  [Buffer.from(`# ü\n${configMap('Büro')}`, 'latin1'), 'a.yaml: the manifest is not valid UTF-8, at line 1'],
   [Buffer.from('<html>'), 'a.yaml: the manifest is a web page'],
 ])('refuses manifest %#', async (bytes, message) => {
   await expect(load({ 'a.yaml': bytes })).rejects.toThrow(message);

@@ -16,7 +16,6 @@ import { createTestIdentity } from '../../support/age-identities.ts';
 import { baseVars, createInventoryFolder, loadFixture, thrownMessage } from '../../support/inventory.ts';
 import { publicKey } from '../../support/public-key.ts';
 import { savedForms } from '../../support/saved-files.ts';
-import { captureWarnings } from '../core/warnings.ts';
 
 const { key, recipient } = await createTestIdentity();
 
@@ -42,38 +41,32 @@ test.each(savedForms)('%s is read in templates, manifests, identities and recipi
   expect(findIdentities(env).map((identity) => reveal(identity))).toEqual([key]);
 });
 
-test('Latin-1 is refused where it would be stored changed, and a carriage return in a script stays', () => {
+test('Latin-1 is refused with its line, and a carriage return in a script stays', () => {
   const { folder, write } = createWriter();
   const path = write('t', Buffer.from('a: 1\nb: Büro\n', 'latin1'));
   write('templates/sed', 'sed s/\r//\r\n');
-  expect(() => readLocal(path)).toThrow('is not valid UTF-8');
-  expect(() => readNetworkManifest({ checksums: {} }, path)).toThrow('line 2 of the manifest contains bytes');
+  expect(() => readLocal(path)).toThrow('t:2 is not valid UTF-8');
+  expect(() => readNetworkManifest({ checksums: {} }, path)).toThrow('the manifest is not valid UTF-8, at line 2');
   expect(renderTemplate(folder, 'sed', {})).toBe('sed s/\r//\n');
 });
 
 test.each([
-  ['t:2 is not valid UTF-8', '<%= a %>\r\n# B\xfcro\r\n', '1\n# B\uFFFDro\n'],
-  ['t:1 has an unresolved merge conflict', '<<<<<<< starts a conflict\n', '<<<<<<< starts a conflict\n'],
-  ['t:1 is a rich text', '{\\rtf1 <%= a %>}', '{\\rtf1 1}'],
-  ['t is binary', 'first\0<%= a %>\0', 'first\u00001\0'],
-])('a template and its includes are rendered with the warning: %s', (warning, latin1, rendered) => {
+  ['t.ejs:2 is not valid UTF-8', '<%= a %>\r\n# B\xfcro\r\n'],
+  ['t.ejs:1 has an unresolved merge conflict', '<<<<<<< HEAD\n'],
+  ['t.ejs:1 is a Git LFS pointer', 'version https://git-lfs.github.com/spec/v1\nsize 1\n'],
+  ['t.ejs is binary', 'first\0<%= a %>\0'],
+])('a template is refused, also as an include: %s', (problem, latin1) => {
   const { folder, write } = createWriter();
-  const warnings = captureWarnings();
-  write('templates/t', Buffer.from(latin1, 'latin1'));
-  write('templates/part.ejs', Buffer.from(latin1, 'latin1'));
-  write('templates/outer', "<%- include('part.ejs') %>");
-  expect(renderTemplate(folder, 't', { a: 1 })).toBe(rendered);
-  expect(warnings).toEqual([expect.stringContaining(warning)]);
-  expect(renderTemplate(folder, 'outer', { a: 1 })).toBe(rendered);
+  write('templates/t.ejs', Buffer.from(latin1, 'latin1'));
+  write('templates/outer', "<%- include('t.ejs') %>");
+  expect(() => renderTemplate(folder, 't.ejs', { a: 1 })).toThrow(problem);
+  expect(() => renderTemplate(folder, 'outer', { a: 1 })).toThrow(problem);
 });
 
-test.each([
-  ['is a Git LFS pointer', Buffer.from('version https://git-lfs.github.com/spec/v1\nsize 1\n')],
-  ['is encoded in UTF-32', Buffer.from('fffe000061000000', 'hex')],
-])('a template is refused if it %s', (problem, bytes) => {
+test('a template writes a conflict marker or a zero byte with a tag', () => {
   const { folder, write } = createWriter();
-  write('templates/t', bytes);
-  expect(() => renderTemplate(folder, 't', {})).toThrow(problem);
+  write('templates/t', "<%= '<<<<<<<' %> a<%= '\\0' %>");
+  expect(renderTemplate(folder, 't', {})).toBe('<<<<<<< a\0');
 });
 
 test('the namespaces of a network manifest beside the inventory are privileged', async () => {

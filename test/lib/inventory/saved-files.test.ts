@@ -113,7 +113,8 @@ describe('content', () => {
     ['name: “x y”\n', 'typographic quote'],
     ['name: x\nmap:\n  list:\n    – a\n', 'typographic dash'],
     ['name：x\n', 'full-width'],
-    [Buffer.from('name: |\n  Grüße\n', 'latin1'), 'not UTF-8'],
+    [Buffer.from('name: |\n  Grüße\n', 'latin1'), 'not valid UTF-8'],
+    ['name: Gr\uFFFDn\n', 'not UTF-8'],
     ['name: x\nmap:\n\ta: 1\n\tb: 2\n\tc: 3\n', 'does not allow tabs'],
     ['name: x\nname: y\n', 'is set twice'],
     ['name: x\n---\nname: y\n', 'more than one document'],
@@ -129,7 +130,7 @@ describe('content', () => {
     ['name: 👩\u200D💻', '👩\u200D💻'],
     ['name: 注意：维护', '注意：维护'],
     ['# a\u2028name: x', 'x'],
-    [Buffer.from('name: x # Grüße\u00A0', 'latin1'), 'x'],
+    ['name: x # Grüße\u00A0\uFFFD', 'x'],
   ])('case %# keeps its characters', async (content, name) => {
     expect((await load({ 'all.yaml': content })).hosts[0]?.vars).toEqual({ name });
   });

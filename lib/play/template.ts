@@ -9,6 +9,7 @@ import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts
 import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
 import { decodeText, requireText } from '../core/text.ts';
 import type { HostHandle } from './role.ts';
+import { withTimeLimit } from './time-limit.ts';
 
 type Target = Pick<HostHandle, 'host' | 'facts'>;
 
@@ -66,6 +67,10 @@ function render(request: TemplateRequest, data: object): string {
   return text;
 }
 
+const maxRenderSeconds = 10;
+/** The time limit costs more than most renders, so a template that only loops over its data has none. */
+const mayNotEnd = /\b(?:while|include)\s*\(|\bfor\s*\([^;%]{0,200};/;
+
 function compile(path: string, name: string, escape: (value: unknown) => string): ejs.TemplateFunction {
   const text = readTemplate(path);
   if (name.endsWith('.j2') && /\{[{%]/.test(text) && !text.includes('<%'))
@@ -74,7 +79,8 @@ function compile(path: string, name: string, escape: (value: unknown) => string)
     });
   try {
     const includer: ejs.IncluderCallback = (written, found) => ({ template: readTemplate(found ?? written) });
-    return ejs.compile(text, { filename: path, escape, includer, async: false });
+    const template = ejs.compile(text, { filename: path, escape, includer, async: false });
+    return mayNotEnd.test(text) ? withTimeLimit(template, maxRenderSeconds) : template;
   } catch (error) {
     // The remaining lines only recommend a linter.
     const [reason = ''] = errorMessage(error).split('\n', 1);

@@ -52,7 +52,7 @@ function parseCredentials(config: string, servingPem: string): Credentials | Dia
   const serving = attempt(() => new X509Certificate(servingPem));
   if (serving === undefined) return unusable(`${servingFile} is missing or cannot be parsed`);
   const authority = cluster['certificate-authority-data'];
-  return { authority, certificate, key: secret(user['client-key-data']), expires: new Date(client.validTo), serving };
+  return { authority, certificate, key: secret(user['client-key-data']), expires: client.validToDate, serving };
 }
 
 /** Returns the first name or address for which the certificate is valid. */

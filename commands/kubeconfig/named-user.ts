@@ -75,7 +75,7 @@ function describeLogin(
   authentication: ClientCertificate | undefined,
   notes: readonly string[],
 ): Login {
-  const expires = authentication && new Date(parseCertificate(authentication.certificate).validTo);
+  const expires = authentication && parseCertificate(authentication.certificate).validToDate;
   const who = `as ${user}${groups.length === 0 ? '' : ` (groups: ${groups.join(', ')})`}`;
   const grant = sh`kubectl create clusterrolebinding ${`view-${user.replaceAll(/[/%]/g, '-')}`} --clusterrole view ${`--user=${user}`}`;
   return {

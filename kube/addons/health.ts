@@ -107,7 +107,7 @@ function listExpiryDates(base64: string): readonly Date[] {
   const text = Buffer.from(base64, 'base64').toString('latin1');
   return findCertificates(text).flatMap((pem) => {
     try {
-      return [new Date(new X509Certificate(pem).validTo)];
+      return [new X509Certificate(pem).validToDate];
     } catch {
       // A placeholder or a damaged certificate has no date.
       return [];

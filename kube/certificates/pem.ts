@@ -24,7 +24,7 @@ export function parseValidCertificate(text: string): X509Certificate | undefined
 /** Returns when the first certificate expires, or undefined if there is none or it is damaged. */
 export function readExpiry(text: string): Date | undefined {
   const certificate = parseValidCertificate(text);
-  return certificate && new Date(certificate.validTo);
+  return certificate?.validToDate;
 }
 
 export interface PemBlock {

@@ -51,8 +51,8 @@ function parsePart(part: string): Pick<CertificateStatus, 'expires' | 'keyFits' 
   const [pem] = findCertificates(part);
   const keyFits = part.startsWith('yes\n');
   if (pem === undefined) return { keyFits, expires: undefined };
-  const { validTo, serialNumber } = new X509Certificate(pem);
-  return { keyFits, expires: new Date(validTo), serial: serialNumber };
+  const { validToDate, serialNumber } = new X509Certificate(pem);
+  return { keyFits, expires: validToDate, serial: serialNumber };
 }
 
 const msPerDay = 86_400_000;

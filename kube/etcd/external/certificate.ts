@@ -129,7 +129,7 @@ function reasonToIssue(
   if (names.toSorted().join() !== [...new Set(sans)].toSorted().join())
     return `currently valid for ${names.join(', ') || 'no name'}`;
   if (pem === replace) return 'forced';
-  const days = Math.floor((new Date(certificate.validTo).getTime() - now.getTime()) / msPerDay);
+  const days = Math.floor((certificate.validToDate.getTime() - now.getTime()) / msPerDay);
   return days < renewBelow ? `${formatCount(days, 'day')} left` : undefined;
 }
 

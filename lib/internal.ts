@@ -34,7 +34,6 @@ export { memoize, memoizeWeakly } from './core/memoize.ts';
 export {
   deepMerge,
   getAtPath,
-  getOrAdd,
   getOwn,
   groupBy,
   isPlainMap,

@@ -1,7 +1,6 @@
 import pLimit from 'p-limit';
 import { stringify } from 'yaml';
 import { collectCredentials } from '../../lib/cli/credentials.ts';
-import { getOrAdd } from '../../lib/core/objects.ts';
 import { createHostPool, type HostPool } from '../../lib/engine/host-pool.ts';
 import { runProbe } from '../../lib/engine/results.ts';
 import { asKonvergeError, badInput, type Probe } from '../../lib/index.ts';
@@ -44,7 +43,7 @@ async function discover(
   const limit = pLimit(20);
   async function read<State>(address: string, probe: Probe<State>): Promise<State> {
     try {
-      const { session } = await getOrAdd(pools, address, () => createPool(address)).open(address);
+      const { session } = await pools.getOrInsertComputed(address, () => createPool(address)).open(address);
       return await runProbe(session, probe);
     } catch (thrown) {
       const error = asKonvergeError(thrown).at({ host: address });

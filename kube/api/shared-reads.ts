@@ -1,6 +1,5 @@
 // In a large cluster, a list that every host reads for itself makes the work grow with the square of the nodes.
 
-import { getOrAdd } from '../../lib/core/objects.ts';
 import type { Context, HostHandle, Probe } from '../../lib/index.ts';
 import { runState } from '../../lib/internal.ts';
 
@@ -29,13 +28,13 @@ const getOutputs = runState(() => new Map<string, Map<string, Buffer>>());
 export function shareReads(context: Context, via: HostHandle, { purpose, skippedHosts = [] }: Sharing): SharedHandle {
   // The prefetch runs a role with `check`, before earlier plays have changed anything. The real pass must not get its reads.
   const key = `${context.check} ${via.host.name} ${purpose}`;
-  const outputs = getOrAdd(getOutputs(), key, () => new Map<string, Buffer>());
+  const outputs = getOutputs().getOrInsertComputed(key, () => new Map<string, Buffer>());
   async function read<State>(probe: Probe<State>): Promise<State> {
     const known = outputs.get(probe.script.text);
     if (known !== undefined) return probe.parse(known);
     function parse(out: Buffer): State {
       const state = probe.parse(out);
-      getOrAdd(outputs, probe.script.text, () => out);
+      outputs.getOrInsertComputed(probe.script.text, () => out);
       return state;
     }
     return via.read({ ...probe, parse });

@@ -1,6 +1,5 @@
 // The record of the role kubeconfig without `undoDropped`. Each playbook has its own entries, so none undoes what another declares.
 
-import { getOrAdd } from '../../lib/core/objects.ts';
 import { currentRun } from '../../lib/core/run.ts';
 import type { AnyResource, Context } from '../../lib/index.ts';
 import { type RecordEntry, roleRecord, runState } from '../../lib/internal.ts';
@@ -24,7 +23,7 @@ export async function readPlaybookUsers(context: Context, users: readonly string
   const playbook = currentRun().playbook ?? '';
   const type = `user of ${playbook}`;
   const toEntries = (names: readonly string[]): readonly RecordEntry[] => names.map((name) => ({ type, name }));
-  const lists = getOrAdd(declaredLists(), context.host.name, () => new Set<string>());
+  const lists = declaredLists().getOrInsertComputed(context.host.name, () => new Set<string>());
   lists.add(users.toSorted().join());
 
   const entries = await record.read(context);

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../lib/core/objects.ts';
 import { type Context, type Diagnostic, type HostHandle, type HostView, refused } from '../../lib/index.ts';
 import { memoizeWeakly } from '../../lib/internal.ts';
 import type { ApiServer, NamedApiServer } from '../api/kubectl.ts';
@@ -16,7 +15,7 @@ export type ControlPlaneAccess = Pick<ClusterSettings, 'controlPlaneGroup' | 'ap
 const groupsOf = memoizeWeakly((_inventory: readonly HostView[]) => new Map<string, readonly HostView[]>());
 
 export function listControlPlanes(inventory: readonly HostView[], group: string): readonly HostView[] {
-  return getOrAdd(groupsOf(inventory), group, () => inventory.filter((host) => host.groups.includes(group)));
+  return groupsOf(inventory).getOrInsertComputed(group, () => inventory.filter((host) => host.groups.includes(group)));
 }
 
 /** Lists the control-plane nodes and the workers. */

@@ -1,7 +1,7 @@
 // Finds, before a run changes anything, what would make the drain of a Node fail.
 
 import type { Context, Diagnostic, Probe } from '../../lib/index.ts';
-import { getOrAdd, groupBy, problemIf, runState } from '../../lib/internal.ts';
+import { groupBy, problemIf, runState } from '../../lib/internal.ts';
 import { type AdmissionPolicy, checkAdmission } from '../api/admission.ts';
 import { readWebhookServices, type WebhookService } from '../api/extensions.ts';
 import type { ApiServer } from '../api/kubectl.ts';
@@ -177,7 +177,7 @@ function describeBudgets(node: string, pod: PodSummary, all: Budgets): readonly 
   if (budget === undefined) return [];
   if (pod.controller !== undefined && !isBuiltIn(pod.controller)) {
     const text = `PodDisruptionBudgets protect the ${pod.controller.kind} pods in ${pod.namespace}: each drain waits until their operator allows the eviction`;
-    return getOrAdd(getReportingNodes(), text, () => node) === node ? [text] : [];
+    return getReportingNodes().getOrInsertComputed(text, () => node) === node ? [text] : [];
   }
   return [
     budget.needsAllPods

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../../lib/core/objects.ts';
 import { type Context, lines, type Script, sh } from '../../lib/index.ts';
 import { runState } from '../../lib/internal.ts';
 import { caFile, initMarker, joinMarker, kubeletClientFile, kubeletConf, resetMarker } from '../paths.ts';
@@ -24,7 +23,10 @@ const plannedRepairs = runState((): Map<string, Set<string>> => new Map());
 
 /** Under `--check`, tells later roles that the run would have repaired this file by then. It is safe to repeat. */
 export function planRepair({ check, host }: Context, path: string): void {
-  if (check) getOrAdd(plannedRepairs(), host.name, () => new Set<string>()).add(path);
+  if (check)
+    plannedRepairs()
+      .getOrInsertComputed(host.name, () => new Set<string>())
+      .add(path);
 }
 
 /** Whether `--check` still sees damage that the run would have repaired: in this file, or else in any of the node. */

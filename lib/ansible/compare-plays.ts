@@ -1,7 +1,7 @@
 // Finds where the plays of an Ansible playbook get other values than konverge's roles.
 
 import { join, relative } from 'node:path';
-import { getOrAdd, groupBy } from '../core/objects.ts';
+import { groupBy } from '../core/objects.ts';
 import type { LocatedNote } from '../inventory/problems.ts';
 import { formatOrigin, listChildren, type MapTree, someLeaf, toPlainValue, type VarTree } from '../inventory/tree.ts';
 import type { AnsibleRepository } from '../inventory/types.ts';
@@ -33,7 +33,7 @@ interface View {
 function openView(sources: EvaluationSources, overrides: MapTree | undefined): View {
   const cache = new Map<string, Vars>();
   return {
-    varsOf: (host) => getOrAdd(cache, host, () => listVars(host, sources, true, overrides)),
+    varsOf: (host) => cache.getOrInsertComputed(host, () => listVars(host, sources, true, overrides)),
     evaluate: createEvaluator(sources, overrides),
   };
 }
@@ -51,7 +51,7 @@ export function comparePlays(playbook: string, comparison: Comparison): readonly
   const plays = readPlays(playbook, files);
   const notes = plays.flatMap((play) => {
     const { folder } = play;
-    const vars = getOrAdd(resolvers, folder, () =>
+    const vars = resolvers.getOrInsertComputed(folder, () =>
       createVarsResolver([...inventory.folders, folder], sources.membership, files),
     );
     const base = { ...sources, vars, playbookFolder: folder, playLayers: undefined };

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../core/objects.ts';
 import type { TextProblem } from '../core/text.ts';
 import type { VaultDecryptor } from '../inventory/decryption.ts';
 import type { MapTree, VarTree } from '../inventory/tree.ts';
@@ -41,8 +40,9 @@ export function createContext(folder: string, ansibleVersion?: string): Complete
     rules: selectRules(ansibleVersion),
     config,
     decryptVault: createVaultDecryptor(config, folder, process.env),
-    runScript: (path, ...args) => getOrAdd(outputs, JSON.stringify([path, args]), () => runScript(path, args, folder)),
+    runScript: (path, ...args) =>
+      outputs.getOrInsertComputed(JSON.stringify([path, args]), () => runScript(path, args, folder)),
     readPasswordFile: ({ text, folder: base }) =>
-      getOrAdd(outputs, text, () => readPassword(expandPath(text, base, process.env), folder)),
+      outputs.getOrInsertComputed(text, () => readPassword(expandPath(text, base, process.env), folder)),
   };
 }

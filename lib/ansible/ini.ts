@@ -1,7 +1,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Document, visit } from 'yaml';
 import { explainSyntaxError, findConfusingCharacter } from '../core/characters.ts';
-import { getOrAdd, isObject } from '../core/objects.ts';
+import { isObject } from '../core/objects.ts';
 import { splitWords } from '../core/shell-words.ts';
 import { didYouMean } from '../core/suggest.ts';
 import { parseYamlDocument, yamlToValue } from '../core/yaml.ts';
@@ -112,7 +112,7 @@ function parseChildLine(line: string, parent: ParsedGroup, origin: Origin, conte
     return addProblem(inventory, origin, `'${line}' is not a valid group name`, 'write one group per line');
   if (inventory.groups.has(name)) return void parent.children.set(name, origin);
   if (!undefinedGroups.has(name)) undefinedGroups.set(name, { origin, fix: `add a section [${name}]` });
-  getOrAdd(pendingParents, name, () => []).push([parent, origin]);
+  pendingParents.getOrInsertComputed(name, () => []).push([parent, origin]);
 }
 
 function parseVarLine(line: string, group: ParsedGroup, origin: Origin, context: IniContext): void {

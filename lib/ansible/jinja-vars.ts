@@ -3,7 +3,7 @@
 import { isUtf8 } from 'node:buffer';
 import type { ZodObject } from 'zod';
 import { badInput } from '../core/errors.ts';
-import { getOrAdd, getOwn } from '../core/objects.ts';
+import { getOwn } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
 import { refuseVault } from '../inventory/decryption.ts';
 import { type LocatedNote, reportFaults } from '../inventory/problems.ts';
@@ -97,10 +97,10 @@ export function createJinjaVars(
   const config = playbookFolder === undefined ? undefined : context.config;
   const varsByHost = new Map<string, MapTree['entries']>();
   const getVars = (host: string, isTask: boolean): MapTree['entries'] =>
-    getOrAdd(varsByHost, `${isTask} ${host}`, () => readVars(host, sources, isTask, overrides));
+    varsByHost.getOrInsertComputed(`${isTask} ${host}`, () => readVars(host, sources, isTask, overrides));
   const namesByHost = new Map<string, ReadonlySet<string>>();
   const getNames = (host: string): ReadonlySet<string> =>
-    getOrAdd(namesByHost, host, () => new Set(listVars(host, sources, false, overrides).keys()));
+    namesByHost.getOrInsertComputed(host, () => new Set(listVars(host, sources, false, overrides).keys()));
   return (onSensitive) => {
     const files = openFiles(onSensitive);
     const read = (host: string, name: string, fallback?: Fallback): unknown => {

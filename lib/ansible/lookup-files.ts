@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { readInputFile } from '../core/input-file.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { secret } from '../core/secret.ts';
 import { isVaultText, refuseVault, type VaultDecryptor } from '../inventory/decryption.ts';
 import type { LeafTree } from '../inventory/tree.ts';
@@ -26,7 +25,7 @@ export function openLookupFiles(
     find(name, folder, first) {
       const path = listCandidates(name, [first ?? [], join(base, folder), base].flat()).find(existsSync);
       if (path === undefined) return undefined;
-      const file = getOrAdd(files, path, () => readLookupFile(path, decryptVault));
+      const file = files.getOrInsertComputed(path, () => readLookupFile(path, decryptVault));
       if (file.isSecret)
         onSensitive({ kind: 'leaf', origin: { file: path }, value: file.text, encrypted: 'value', vault: true });
       return file;

@@ -1,4 +1,3 @@
-import { getOrAdd } from '../core/objects.ts';
 import { addProblem, type ParsedInventory } from './parsed-inventory.ts';
 
 export interface Membership {
@@ -55,7 +54,7 @@ export function resolveMembership(inventory: ParsedInventory): Membership {
   const listHosts = (group: string): readonly string[] =>
     listByLevel(group, inventory, members.get('ungrouped') ?? new Set());
   return {
-    hostsOf: (group) => (members.has(group) ? getOrAdd(ordered, group, () => listHosts(group)) : undefined),
+    hostsOf: (group) => (members.has(group) ? ordered.getOrInsertComputed(group, () => listHosts(group)) : undefined),
     groupsOf: (host) => order.filter((group) => members.get(group)?.has(host)),
   };
 }

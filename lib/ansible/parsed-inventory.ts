@@ -1,4 +1,3 @@
-import { getOrAdd } from '../core/objects.ts';
 import { inventoryError, type LocatedNote, type LocatedProblem } from '../inventory/problems.ts';
 import type { Origin, VarPath, VarTree } from '../inventory/tree.ts';
 import { expandHosts } from './host-range.ts';
@@ -39,7 +38,7 @@ export const emptyInventory = (): ParsedInventory => ({
 });
 
 export function getOrAddGroup({ groups }: ParsedInventory, name: string, origin: Origin): ParsedGroup {
-  return getOrAdd(groups, name, () => ({ origin, hosts: new Set(), children: new Map(), vars: new Map() }));
+  return groups.getOrInsertComputed(name, () => ({ origin, hosts: new Set(), children: new Map(), vars: new Map() }));
 }
 
 /** Kubernetes supports 5,000 nodes. Beyond these limits, a range is almost certainly a typo. */
@@ -70,7 +69,7 @@ export function addHost(
   vars: Vars,
   origin: Origin,
 ): void {
-  const host = getOrAdd(inventory.hosts, name, () => ({ origin, vars: new Map() }));
+  const host = inventory.hosts.getOrInsertComputed(name, () => ({ origin, vars: new Map() }));
   for (const [key, value] of vars) host.vars.set(key, value);
   group.hosts.add(name);
   inventory.listed += 1;

@@ -2,7 +2,6 @@
 
 import { basename, dirname, join, resolve } from 'node:path';
 import { globMatcher } from '../core/glob.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { formatOrigin, type Origin, toPlainValue, treeAt, type VarTree } from '../inventory/tree.ts';
 import { getKind, listNames } from '../inventory/vars-names.ts';
 import { parsePattern, selectHosts } from '../select/patterns.ts';
@@ -34,7 +33,7 @@ export function combinePlays(
       views.every((view) => hasSameValue(view.get(name) ?? inherited.get(name), tree));
     return own.flat().map((layer) => [...layer].filter(([name, tree]) => isShared(name, tree)));
   };
-  return (host) => getOrAdd(cache, host, () => combine(host));
+  return (host) => cache.getOrInsertComputed(host, () => combine(host));
 }
 
 export function openPlays(
@@ -44,7 +43,7 @@ export function openPlays(
 ): readonly PlayLayers[] {
   const contents = new Map<string, Layer>();
   const read = (path: string): Layer =>
-    getOrAdd(contents, path, () => readVarsFile(path, dirname(path), { ...files, unreadable: [] }));
+    contents.getOrInsertComputed(path, () => readVarsFile(path, dirname(path), { ...files, unreadable: [] }));
   return plays.map((play) => {
     const evaluate = (tree: VarTree, host: string, layers: readonly Layer[]): VarTree =>
       createEvaluator({ ...sources, playbookFolder: play.folder, playLayers: () => layers }, sources.context.overrides)(

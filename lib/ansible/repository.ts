@@ -2,7 +2,6 @@
 
 import { resolve } from 'node:path';
 import { memoize } from '../core/memoize.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { warn } from '../core/warning.ts';
 import { omitVars } from '../inventory/group-schemas.ts';
 import { formatProblems, type LocatedNote, reportFaults } from '../inventory/problems.ts';
@@ -85,7 +84,7 @@ function withCachedVars(reading: Reading): Reading {
   const { source } = reading;
   const getCache = memoize((_overrides: MapTree | undefined) => new Map<string, MapTree>());
   const hostVars: InventorySource['hostVars'] = (host, _skipFolder, overrides) =>
-    getOrAdd(getCache(overrides), host, () => source.hostVars(host, undefined, overrides));
+    getCache(overrides).getOrInsertComputed(host, () => source.hostVars(host, undefined, overrides));
   return { ...reading, source: { ...source, hostVars } };
 }
 

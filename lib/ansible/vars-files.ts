@@ -1,7 +1,6 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { didYouMean } from '../core/suggest.ts';
 import type { PathFormatter } from '../inventory/locations.ts';
 import type { LocatedNote, LocatedProblem } from '../inventory/problems.ts';
@@ -107,7 +106,7 @@ type ReadContext = VarsContext & { readonly unreadable: LocatedProblem[] };
 
 function cachedReader(context: ReadContext): (folder: string, name: string) => readonly Layer[] {
   const cache = new Map<string, readonly Layer[]>();
-  return (folder, name) => getOrAdd(cache, `${folder}/${name}`, () => readVars(folder, name, context));
+  return (folder, name) => cache.getOrInsertComputed(`${folder}/${name}`, () => readVars(folder, name, context));
 }
 
 /** The extensions of vars files, in Ansible's search order (`find_vars_files` in its loader). */

@@ -1,7 +1,6 @@
 import { createDecipheriv, createHmac, pbkdf2Sync, timingSafeEqual } from 'node:crypto';
 import { parse } from 'node:path';
 import { readInputFile } from '../core/input-file.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { TextProblem } from '../core/text.ts';
 import type { VaultDecryptor } from '../inventory/decryption.ts';
 import type { Environment } from '../secrets/identity.ts';
@@ -75,7 +74,9 @@ export function createVaultDecryptor(config: AnsibleConfig, folder: string, env:
     const failures: string[] = [];
     for (const identity of listIdentities(config, folder, env)) {
       const args = parse(identity.path).name.endsWith('-client') ? ['--vault-id', identity.label] : [];
-      const password = getOrAdd(passwords, JSON.stringify(identity), () => readPassword(identity.path, folder, args));
+      const password = passwords.getOrInsertComputed(JSON.stringify(identity), () =>
+        readPassword(identity.path, folder, args),
+      );
       const plaintext = Buffer.isBuffer(password) ? decrypt(envelope, password) : undefined;
       if (plaintext !== undefined) return plaintext;
       const reason = Buffer.isBuffer(password) ? 'does not decrypt it' : password.problem;
@@ -86,5 +87,5 @@ export function createVaultDecryptor(config: AnsibleConfig, folder: string, env:
       fix: 'set ANSIBLE_VAULT_PASSWORD_FILE, or vault_password_file in ansible.cfg, to a file or script with its password',
     };
   };
-  return (text) => getOrAdd(results, text, () => open(text));
+  return (text) => results.getOrInsertComputed(text, () => open(text));
 }

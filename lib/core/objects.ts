@@ -57,15 +57,6 @@ export function omitUndefined(fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }
 
-/** Returns the entry for `key`, and creates it on first use. */
-export function getOrAdd<K, V>(map: Map<K, V>, key: K, create: () => NoInfer<V>): V {
-  const existing = map.get(key);
-  if (existing !== undefined && existing !== null) return existing;
-  const value = create();
-  map.set(key, value);
-  return value;
-}
-
 /** Groups items by key, in order of first appearance. Unlike that of `Map.groupBy`, its type says that no group is empty. */
 export function groupBy<T, K>(items: Iterable<T>, toKey: (item: T) => K): ReadonlyMap<K, readonly [T, ...T[]]> {
   const groups = new Map<K, [T, ...T[]]>();

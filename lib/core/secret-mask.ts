@@ -3,7 +3,7 @@
 import { getHashes, hash } from 'node:crypto';
 import { badInput } from './errors.ts';
 import { fault, reportFault } from './faults.ts';
-import { getOrAdd, isObject } from './objects.ts';
+import { isObject } from './objects.ts';
 import { isSecret, isUnavailableSecret, reveal, type Secret } from './secret.ts';
 import {
   type ConversionKind,
@@ -52,7 +52,7 @@ const defaultFix =
 const conversionKinds = ['text', 'dump'] as const;
 
 const detectorOf = (kind: (typeof conversionKinds)[number]): ((text: string | Buffer) => boolean) =>
-  getOrAdd(detectors, kind, () => createDetector(kind));
+  detectors.getOrInsertComputed(kind, () => createDetector(kind));
 
 /** Whether `assertNoMask` would throw. */
 export const containsMask = (text: Buffer): boolean =>

@@ -1,7 +1,6 @@
 import type { LimitFunction } from 'p-limit';
 import type { Session } from '../connection/session.ts';
 import { yieldToEventLoop } from '../core/async.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { CommandResult, Probe } from '../resources/contract.ts';
 import type { Script } from '../script/sh.ts';
 import { parseProbeResult } from './results.ts';
@@ -22,7 +21,7 @@ export function createBatchedReader(open: (host: string) => Promise<Session>, li
   }
 
   return async <State>(host: string, probe: Probe<State>): Promise<State> => {
-    const trip = getOrAdd(waiting, host, () => {
+    const trip = waiting.getOrInsertComputed(host, () => {
       const scripts: Script[] = [];
       return { scripts, results: send(host, scripts) };
     });

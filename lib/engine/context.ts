@@ -1,6 +1,6 @@
 import { asKonvergeError, badInput, type KonvergeError } from '../core/errors.ts';
 import { type FaultScope, inFaultScope } from '../core/faults.ts';
-import { getOrAdd, omitUndefined } from '../core/objects.ts';
+import { omitUndefined } from '../core/objects.ts';
 import { masked, reportPendingConversions } from '../core/secret-mask.ts';
 import type { HostView } from '../inventory/types.ts';
 import { isBuiltInStep } from '../play/built-in.ts';
@@ -357,7 +357,7 @@ interface HostHistory {
 /** Returns the history that a role of `host` sees when it acts on `target`. */
 export function historyOf(history: RunHistory, host: string, target: string): HostHistory {
   const get = (name: string): HostHistory =>
-    getOrAdd(history, name, () => ({
+    history.getOrInsertComputed(name, () => ({
       changed: new WeakSet(),
       changes: [],
       applyQueue: createApplyQueue(),

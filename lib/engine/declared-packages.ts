@@ -1,6 +1,5 @@
 // Finds the packages that a run declares for a host, so that no transaction removes one of them unnoticed.
 
-import { getOrAdd } from '../core/objects.ts';
 import { withPause } from '../play/recording.ts';
 import type { AnyResource, DeclaredPackage, Probe } from '../resources/contract.ts';
 import { listPackageSettings } from '../resources/packages/package-manager.ts';
@@ -14,14 +13,15 @@ type Declarations = Map<string, DeclaredPackage>;
 
 function add(declarations: Declarations, role: string, resources: readonly AnyResource[]): void {
   for (const setting of resources.flatMap(listPackageSettings))
-    getOrAdd(declarations, `${setting.name} ${setting.isAbsent}`, () => ({ ...setting, role }));
+    declarations.getOrInsertComputed(`${setting.name} ${setting.isAbsent}`, () => ({ ...setting, role }));
 }
 
 /** Records what roles have ensured. The roles that are yet to run are asked only once a host is about to lose a package. */
 export function trackPackages(run: RunState, plays: readonly PreparedPlay[]): PackageDeclarations {
   const byHost = new Map<string, Declarations>();
   const previews = new Map<string, Promise<void>>();
-  const declarationsOf = ({ host }: ConnectedHost): Declarations => getOrAdd(byHost, host.name, () => new Map());
+  const declarationsOf = ({ host }: ConnectedHost): Declarations =>
+    byHost.getOrInsertComputed(host.name, () => new Map());
 
   async function previewHost(target: ConnectedHost): Promise<void> {
     for (const step of plays.flatMap((play) => play.stepsOn(target.host)))
@@ -31,7 +31,7 @@ export function trackPackages(run: RunState, plays: readonly PreparedPlay[]): Pa
   return {
     record: (target, role, resources) => add(declarationsOf(target), role, resources),
     async list(target) {
-      await getOrAdd(previews, target.host.name, () => previewHost(target));
+      await previews.getOrInsertComputed(target.host.name, () => previewHost(target));
       return [...declarationsOf(target).values()];
     },
   };

@@ -1,7 +1,6 @@
 // A change is recorded on its own host, so a handler on another host cannot stay pending.
 
 import { fault, reportFault } from '../core/faults.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { triggersOf } from '../resources/handlers/watch.ts';
 import type { Caller } from './caller.ts';
@@ -16,7 +15,8 @@ export function createHandlerCheck(): HandlerCheck {
   const hostsByTitle = new Map<string, Set<string>>();
 
   return (host, resources, caller) => {
-    for (const resource of resources) getOrAdd(hostsByTitle, resourceTitle(resource), () => new Set()).add(host);
+    for (const resource of resources)
+      hostsByTitle.getOrInsertComputed(resourceTitle(resource), () => new Set()).add(host);
 
     // A resource that this role has not ensured at all may come from another role of this host.
     const isOnOtherHost = (title: string): boolean => hostsByTitle.get(title)?.has(host) === false;

@@ -1,7 +1,6 @@
 // Remembers what the roles of a run declare, which can show that a state is intended and no fault.
 
 import type { HostDeclarations } from '../core/faults.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { runState } from '../core/run.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { resourceTitle } from './results.ts';
@@ -10,7 +9,7 @@ import { resourceTitle } from './results.ts';
 const getDeclarations = runState(() => new Map<string, { titles: Set<string>; settings: Map<string, string> }>());
 
 export function recordDeclaration(host: string, resource: AnyResource): void {
-  const { titles, settings } = getOrAdd(getDeclarations(), host, () => ({
+  const { titles, settings } = getDeclarations().getOrInsertComputed(host, () => ({
     titles: new Set<string>(),
     settings: new Map<string, string>(),
   }));

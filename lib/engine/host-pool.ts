@@ -4,7 +4,7 @@ import { type ConnectOptions, connect, connectLocal } from '../connection/index.
 import type { Session } from '../connection/session.ts';
 import { resolveWithin, yieldToEventLoop } from '../core/async.ts';
 import { asKonvergeError, isHostError, refused } from '../core/errors.ts';
-import { getOrAdd, revealAll } from '../core/objects.ts';
+import { revealAll } from '../core/objects.ts';
 import { currentRun } from '../core/run.ts';
 import { reveal, type Secret } from '../core/secret.ts';
 import { assertConnectable, findInventoryOf } from '../inventory/host-inventory.ts';
@@ -117,7 +117,7 @@ export function createHostPool(hosts: readonly Host[], options: HostPoolOptions)
   };
 
   const pool: SharedHostPool = {
-    open: (name) => getOrAdd(pending, name, () => withHost(hostsByName, name, open)),
+    open: (name) => pending.getOrInsertComputed(name, () => withHost(hostsByName, name, open)),
     openLogin: (name, login) => withHost(hostsByName, name, (host) => logins.open(host, login)),
     async offerBecomePassword(name, password) {
       const isConnected = (await pool.find(name)) !== undefined;

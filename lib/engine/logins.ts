@@ -1,7 +1,6 @@
 // Further sessions of a host, for a program whose tasks choose their own login.
 
 import type { Session } from '../connection/session.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { Secret } from '../core/secret.ts';
 import type { Host } from '../inventory/types.ts';
 
@@ -25,8 +24,8 @@ export function createLogins(connect: (host: Host) => Promise<Session>): Logins 
   const byHost = new Map<string, Map<string, Promise<Session>>>();
   return {
     open(host, { user, become, becomePassword }) {
-      const sessions = getOrAdd(byHost, host.name, () => new Map<string, Promise<Session>>());
-      return getOrAdd(sessions, JSON.stringify([user, become]), () =>
+      const sessions = byHost.getOrInsertComputed(host.name, () => new Map<string, Promise<Session>>());
+      return sessions.getOrInsertComputed(JSON.stringify([user, become]), () =>
         connect({
           ...host,
           ssh: user === undefined ? host.ssh : { ...host.ssh, user },

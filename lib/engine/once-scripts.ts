@@ -1,7 +1,6 @@
 // A host runs only the first of two `commandOnce` with the same id and `once`.
 
 import { fault, reportFault } from '../core/faults.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { onceScriptOf } from '../resources/once.ts';
 import type { Caller } from './caller.ts';
@@ -14,7 +13,7 @@ export type OnceScripts = Map<string, string>;
 export function checkOnceScripts(known: OnceScripts, resources: readonly AnyResource[], caller: Caller): void {
   for (const resource of resources) {
     const script = onceScriptOf(resource);
-    if (script === undefined || getOrAdd(known, script.key, () => script.digest) === script.digest) continue;
+    if (script === undefined || known.getOrInsertComputed(script.key, () => script.digest) === script.digest) continue;
     const neverRuns = fault('once-other-script', {
       at: caller(),
       message: `this run has two different commands ${resource.id} with the same \`once\`, so the second would never run`,

@@ -1,6 +1,5 @@
 // Finds what a step would download, by running its role with real reads and an `ensure` that changes nothing.
 
-import { getOrAdd } from '../core/objects.ts';
 import type { Context, HostHandle, PreparedStep, RoleContext, Step } from '../play/role.ts';
 import { type Download, downloadOf, type ReadProbe } from '../resources/downloads.ts';
 import { buildContext, createEnsure } from './context.ts';
@@ -18,7 +17,7 @@ export function withSingleReads(context: Context): Context {
     async (probe) => {
       const { script } = probe;
       const readOutput = () => read({ script, parse: (out) => out });
-      return probe.parse(await getOrAdd(outputs, `${host.name} ${script.text}`, readOutput));
+      return probe.parse(await outputs.getOrInsertComputed(`${host.name} ${script.text}`, readOutput));
     };
   const on: Context['on'] = (name) => context.on(name).then((other) => ({ ...other, read: readOnce(other) }));
   return { ...context, read: readOnce(context), on };

@@ -1,5 +1,4 @@
 import { isUnreachable } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { isChange, type Recap, type RunEvent } from '../report/events.ts';
 
 type Row = { -readonly [K in Exclude<keyof Recap, 'host' | 'trips'>]: Recap[K] };
@@ -17,7 +16,15 @@ export function createRecapCounter(): RecapCounter {
   const roleStartTimes = new Map<string, number>();
   const started = new Set<string>();
   const getRow = (host: string): Row =>
-    getOrAdd(rows, host, () => ({ ok: 0, changed: 0, failed: 0, unreachable: false, skipped: 0, rescued: 0, ms: 0 }));
+    rows.getOrInsertComputed(host, () => ({
+      ok: 0,
+      changed: 0,
+      failed: 0,
+      unreachable: false,
+      skipped: 0,
+      rescued: 0,
+      ms: 0,
+    }));
 
   return {
     show(event) {

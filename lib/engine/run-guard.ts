@@ -1,6 +1,6 @@
 import pLimit from 'p-limit';
 import { asKonvergeError, isHostError, isUnreachable, type KonvergeError, refusedForFindings } from '../core/errors.ts';
-import { getOrAdd, groupBy } from '../core/objects.ts';
+import { groupBy } from '../core/objects.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Guard, GuardContext } from '../play/guard.ts';
 import type { Probe } from '../resources/contract.ts';
@@ -28,7 +28,7 @@ export function createGuardReader(
   return async (host, probe) => {
     try {
       const stdout = await (isCacheable(probe.script)
-        ? getOrAdd(outputs, `${host} ${probe.script.text}`, () => readOutput(host, probe))
+        ? outputs.getOrInsertComputed(`${host} ${probe.script.text}`, () => readOutput(host, probe))
         : readOutput(host, probe));
       return parseProbeResult(probe, { code: 0, stdout, stderr: Buffer.alloc(0), ms: 0 }, 'read');
     } catch (thrown) {

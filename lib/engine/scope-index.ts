@@ -1,6 +1,5 @@
 // Finds the resources that may concern another one, so that a run need not compare all pairs.
 
-import { getOrAdd } from '../core/objects.ts';
 import { ancestorsOf, topPaths } from '../resources/files/path-ancestors.ts';
 
 /** What a resource manages. Two scopes meet if they share a name or a path, or if one has a path below one of the other. */
@@ -53,7 +52,7 @@ export class ScopeIndex<Entry> {
         ...names.map((name) => `name ${name}`),
         ...topPaths(paths).flatMap((path) => [`at ${path}`, ...ancestorsOf(path).map((above) => `below ${above}`)]),
       ];
-      for (const key of new Set(keys)) getOrAdd(this.#positions, key, () => []).push(this.#indexedCount);
+      for (const key of new Set(keys)) this.#positions.getOrInsertComputed(key, () => []).push(this.#indexedCount);
       this.#indexedCount += 1;
     }
   }

@@ -1,7 +1,7 @@
 // Says regularly what a slow host is doing, so that a log is never silent.
 
 import { KonvergeError } from '../core/errors.ts';
-import { getOrAdd, groupBy, omitUndefined } from '../core/objects.ts';
+import { groupBy, omitUndefined } from '../core/objects.ts';
 import { pendingByHost } from '../core/poll-until.ts';
 import type { RunEvent } from '../report/events.ts';
 import { findProbeName } from '../script/sections.ts';
@@ -91,7 +91,10 @@ export function createWaitReporter(emit: Emit): WaitReporter {
   return {
     start(activity) {
       const running = { ...activity, startedAt: performance.now() };
-      const { activities } = getOrAdd(hosts, activity.host, () => ({ activities: [], quietSince: running.startedAt }));
+      const { activities } = hosts.getOrInsertComputed(activity.host, () => ({
+        activities: [],
+        quietSince: running.startedAt,
+      }));
       activities.push(running);
       return () => {
         if (!activities.includes(running)) return;

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { isAbsolute, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { badInput } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 
 /** A path on the controller: relative to the role's `files/` directory, absolute, or a `file:` URL. */
@@ -20,7 +19,7 @@ export function withRoleFiles<Result>(dir: string | undefined, body: () => Resul
 }
 
 function hasFilesDir(dir: string): boolean {
-  return getOrAdd(getWithFilesDir(), dir, () => existsSync(join(dir, 'files')));
+  return getWithFilesDir().getOrInsertComputed(dir, () => existsSync(join(dir, 'files')));
 }
 
 /** Returns the absolute path of a source. @throws BadInput for a relative path outside a role that has `files/` */

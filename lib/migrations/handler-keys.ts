@@ -3,7 +3,6 @@
 
 import { hash } from 'node:crypto';
 import { memoizeWeakly } from '../core/memoize.ts';
-import { getOrAdd } from '../core/objects.ts';
 import type { AnyResource, Probe } from '../resources/contract.ts';
 import { type Script, sh } from '../script/sh.ts';
 import { type FormerRelease, formerReleases, restoreText } from './former-texts.ts';
@@ -49,7 +48,7 @@ function keyIn(release: FormerRelease, resource: AnyResource, hasFreeId: HasFree
     if (release !== '0.22') return [keyIn(release, watched, hasFreeId)];
     return [digest(watched.kind, watched.id, ...handler), ...listFormerStampKeys(watched, hasFreeId)];
   };
-  return getOrAdd(keysOf(resource), release, () => {
+  return keysOf(resource).getOrInsertComputed(release, () => {
     const text = probe[formerKey]?.(release, listKeys) ?? probe.key ?? probe.script.text;
     return digest(resource.kind, resource.id, restoreText(text, release));
   });

@@ -1,6 +1,6 @@
 // Vars whose default depends on what the hosts have.
 
-import { getOrAdd, isPlainMap } from '../core/objects.ts';
+import { isPlainMap } from '../core/objects.ts';
 import type { VarsPatch } from '../inventory/define.ts';
 import type { HostView } from '../inventory/types.ts';
 
@@ -13,8 +13,11 @@ export function withDecidedVars<H extends HostView>(hosts: readonly H[], decided
   return hosts.map((host) => {
     const patches = decided.get(host.name);
     if (patches === undefined) return host;
-    const byPatches = getOrAdd(results, host.vars, () => new Map());
-    return { ...host, vars: getOrAdd(byPatches, JSON.stringify(patches), () => patches.reduce(applyPatch, host.vars)) };
+    const byPatches = results.getOrInsertComputed(host.vars, () => new Map());
+    return {
+      ...host,
+      vars: byPatches.getOrInsertComputed(JSON.stringify(patches), () => patches.reduce(applyPatch, host.vars)),
+    };
   });
 }
 

@@ -16,7 +16,6 @@ import { shortHostname } from '../ansible/special-vars.ts';
 import { isDefinedInInventory, isInventoryVar, readInventoryVar } from '../ansible/template-inventory.ts';
 import { selectRules } from '../ansible/version.ts';
 import { fault, reportFault } from '../core/faults.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { lineAt } from '../core/text.ts';
 import { findInventoryOf, type HostInventory } from '../inventory/host-inventory.ts';
@@ -67,13 +66,15 @@ const getSources = wholeRunState(() => new Map<string, Source>());
 const getCompiled = wholeRunState(() => new Map<string, Body>());
 
 const readSource = (path: string): Source =>
-  getOrAdd(getSources(), path, () => {
+  getSources().getOrInsertComputed(path, () => {
     const text = readTemplate(path).replaceAll('\r', '\n');
     return { text, placeAt: (offset) => `${path}:${lineAt(text, offset)}`, kind: 'file' };
   });
 
 const compileFile = (path: string, syntax: Syntax, start: number): Body =>
-  getOrAdd(getCompiled(), JSON.stringify([path, syntax, start]), () => compile(readSource(path), syntax, start));
+  getCompiled().getOrInsertComputed(JSON.stringify([path, syntax, start]), () =>
+    compile(readSource(path), syntax, start),
+  );
 
 function render(request: Rendering): string {
   const { given } = request;
@@ -126,7 +127,7 @@ function builtInVar(name: string, role: string, rendering: Rendering): unknown {
   const { target, inventory, given } = rendering;
   if (name === 'ansible_managed') {
     const folder = inventory?.source?.repository?.folder ?? process.cwd();
-    return readManagedText(getOrAdd(getConfigs(), folder, () => openConfig(folder, process.env)));
+    return readManagedText(getConfigs().getOrInsertComputed(folder, () => openConfig(folder, process.env)));
   }
   if (name === 'role_name') return basename(role);
   if (name === 'ansible_role_name')

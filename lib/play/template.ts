@@ -3,7 +3,6 @@ import { join } from 'node:path';
 import ejs from 'ejs';
 import { badInput, errorMessage } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
 import { composedSecret, isSecret, reveal, type Secret } from '../core/secret.ts';
 import { assertNoMask, withPlainDumpMasks } from '../core/secret-mask.ts';
@@ -48,7 +47,7 @@ function render(request: TemplateRequest, data: object): string {
   const path = join(dir, 'templates', name);
   // EJS binds the escape function at compile time, so the cache key includes it.
   const key = `${escape.name} ${path}`;
-  const template = getOrAdd(getCompiled(), key, () => compile(path, name, escape));
+  const template = getCompiled().getOrInsertComputed(key, () => compile(path, name, escape));
   let text: string;
   try {
     text = template(data);

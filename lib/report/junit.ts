@@ -1,5 +1,4 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { formatChanges, listNamedChanges } from './changes.ts';
 import { showsDrift } from './drift.ts';
 import { escapeMarkup } from './escape.ts';
@@ -43,7 +42,7 @@ export function createJunitDocument(startedAt = new Date(), failsOnDrift = false
   let ms = 0;
   let check = false;
   const getSuite = (host: string, title = host): Suite =>
-    getOrAdd(suites, host, () => ({ name: title, cases: [], notes: new Set() }));
+    suites.getOrInsertComputed(host, () => ({ name: title, cases: [], notes: new Set() }));
   const getCases = (host: string): TestCase[] => getSuite(host).cases;
   return {
     show(event) {

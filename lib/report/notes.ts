@@ -1,4 +1,3 @@
-import { getOrAdd } from '../core/objects.ts';
 import type { EventOfType, RunEvent } from './events.ts';
 import { formatHostList } from './host-names.ts';
 import type { Paint } from './paint.ts';
@@ -25,7 +24,7 @@ export function createNoteCollector(): NoteCollector {
     show(event) {
       if (event.type !== 'note') return;
       const { host, role, id, drift, text } = event;
-      const note = getOrAdd(notes, JSON.stringify([role, text]), () => ({
+      const note = notes.getOrInsertComputed(JSON.stringify([role, text]), () => ({
         role,
         id,
         drift,

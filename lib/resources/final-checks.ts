@@ -1,7 +1,6 @@
 // What is checked once more when the plays have ended. lib/engine/final-checks.ts runs it.
 
 import { currentFaultScope, type Fault, type FaultScope } from '../core/faults.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { runState } from '../core/run.ts';
 import type { Script } from '../script/sh.ts';
 
@@ -34,8 +33,10 @@ export const getFinalChecks = runState(() => new Map<string, Map<string, Pending
 export function setFinalCheck(host: string, subject: string, check: FinalCheck | undefined): void {
   if (check === undefined) getFinalChecks().get(host)?.delete(subject);
   else
-    getOrAdd(getFinalChecks(), host, () => new Map<string, PendingCheck>()).set(subject, {
-      ...check,
-      scope: currentFaultScope(),
-    });
+    getFinalChecks()
+      .getOrInsertComputed(host, () => new Map<string, PendingCheck>())
+      .set(subject, {
+        ...check,
+        scope: currentFaultScope(),
+      });
 }

@@ -3,7 +3,6 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { badInput } from '../core/errors.ts';
 import { readTextFile } from '../core/input-file.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { type Secret, secret } from '../core/secret.ts';
 import { type DecodedText, requireText } from '../core/text.ts';
 import { quote } from '../script/sh.ts';
@@ -78,6 +77,6 @@ export function readIdentities(file: string): readonly Secret<string>[] {
     });
   }
 
-  const content = stats.isFile() ? readTextFile(file) : getOrAdd(pipedTexts, file, () => readTextFile(file));
+  const content = stats.isFile() ? readTextFile(file) : pipedTexts.getOrInsertComputed(file, () => readTextFile(file));
   return parseIdentities(requireText(`the age identity ${file}`, content), file);
 }

@@ -1,5 +1,4 @@
 import { badInput, type ErrorDetails, type KonvergeError, refused } from '../core/errors.ts';
-import { getOrAdd } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { redact } from '../core/secret.ts';
 import { describeVersionChange } from '../core/stored-format.ts';
@@ -137,7 +136,7 @@ function createPlanGuard(plan: Plan): Required<Pick<ScheduledRun, 'assertPlanned
       else if (!isRollback && !isSummarized(change))
         throw planError(plan, `${resourceTitle(change)} would change, but is not in the plan`);
     },
-    changeHistoryOf: (host) => getOrAdd(histories, host, createChangeHistory),
+    changeHistoryOf: (host) => histories.getOrInsertComputed(host, createChangeHistory),
   };
 }
 

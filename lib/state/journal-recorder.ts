@@ -1,5 +1,5 @@
 import { asKonvergeError } from '../core/errors.ts';
-import { getOrAdd, groupBy } from '../core/objects.ts';
+import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { currentRun } from '../core/run.ts';
 import { formatVersions } from '../core/stored-format.ts';
@@ -106,7 +106,7 @@ function listPendingRoles(
   const pendingRoles = new Map<string, CompletedRole[]>();
   for (const play of plays) {
     for (const host of play.hosts) {
-      const pending = getOrAdd(pendingRoles, host.name, () => []);
+      const pending = pendingRoles.getOrInsertComputed(host.name, () => []);
       for (const { step, nth } of numberSteps(play.stepsOn(host))) {
         const entry = { host: host.name, play: play.title, role: step.role };
         pending.push({

@@ -1,7 +1,6 @@
 // Recognizes the changes that return a host to the state in which the run found it. A plan cannot list them.
 
 import { posix } from 'node:path';
-import { getOrAdd } from '../core/objects.ts';
 import type { ChangeHistory, PendingApply } from '../engine/ensure-steps/call.ts';
 import { resourceTitle } from '../engine/results.ts';
 import { isSameSubject, listWatched } from '../engine/watches.ts';
@@ -36,7 +35,10 @@ export function createChangeHistory(): ChangeHistory {
     async record({ resource, state, prior, session }, isRollback) {
       applied.add(resource);
       if (isRollback) rolledBack.push(resource);
-      getOrAdd(foundResources, resourceTitle(resource), () => ({ state, changes: resource.diff(state, prior) }));
+      foundResources.getOrInsertComputed(resourceTitle(resource), () => ({
+        state,
+        changes: resource.diff(state, prior),
+      }));
       const paths = listPaths(resource).filter((path) => !foundPaths.has(path));
       const scripts = paths.map((path) => pathScript({ path, checksum: true }));
       const results = paths.length === 0 ? [] : await session.run(scripts, { repeatable: true });

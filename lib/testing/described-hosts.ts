@@ -1,5 +1,5 @@
 import { badInput, timedOut } from '../core/errors.ts';
-import { getOrAdd, getOwn } from '../core/objects.ts';
+import { getOwn } from '../core/objects.ts';
 import { isSecret } from '../core/secret.ts';
 import type { AnyResource } from '../resources/contract.ts';
 import { contentToBuffer, writtenContent } from '../resources/files/atomic-write.ts';
@@ -23,7 +23,8 @@ export function describeHosts(
 ): DescribedHosts {
   const machines = new Map<string, FakeMachine>();
   const owners = new WeakMap<Script, AnyResource>();
-  const machineOf = (host: string): FakeMachine => getOrAdd(machines, host, () => new FakeMachine(stateOf(host)));
+  const machineOf = (host: string): FakeMachine =>
+    machines.getOrInsertComputed(host, () => new FakeMachine(stateOf(host)));
   return {
     onEnsure(resource) {
       owners.set(resource.probe.script, resource);

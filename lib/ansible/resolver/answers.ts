@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import type { Diagnostic } from '../../core/errors.ts';
-import { getOrAdd, getOwn } from '../../core/objects.ts';
+import { getOwn } from '../../core/objects.ts';
 import { type LeafTree, mapLeaves, type Origin, toVarTree, type VarTree } from '../../inventory/tree.ts';
 import { connectionVarNames, isConnectionVar } from '../connection-vars.ts';
 import type { RunInput } from '../context.ts';
@@ -89,7 +89,7 @@ export async function askForValues(
 /** Many hosts have the same layers, so each is sent once. */
 function buildRequest(questions: readonly Question[], sources: EvaluationSources): object {
   const layers = new Map<string, number>();
-  const add = (layer: Layer): number => getOrAdd(layers, toYaml(layer), () => layers.size);
+  const add = (layer: Layer): number => layers.getOrInsertComputed(toYaml(layer), () => layers.size);
   const hosts = questions.map(({ host, names }) => [
     host,
     { names, defaults: add(listDefaults(host, sources)), plays: (sources.playLayers?.(host) ?? []).map(add) },

@@ -1,7 +1,6 @@
 // Collects what happens in one ansible-playbook, and decides what that means for each host.
 
 import { commandFailed, type KonvergeError } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import type { TaskEvent } from './events.ts';
 import { toTaskError } from './failures.ts';
 import type { ProgramResult } from './program.ts';
@@ -32,7 +31,7 @@ export function recordTask({ changedHosts, taskErrors, relayErrors, batchHosts }
   const error = toTaskError(event);
   // konverge's own error has the fix.
   const cause = relayErrors.findLast(({ message }) => error.message.includes(message));
-  getOrAdd(taskErrors, host, () => []).push(cause?.at(error.details.place ?? {}) ?? error);
+  taskErrors.getOrInsertComputed(host, () => []).push(cause?.at(error.details.place ?? {}) ?? error);
 }
 
 /** Returns the error that has ended the host's run, if any. */

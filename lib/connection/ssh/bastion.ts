@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { abortable } from '../../core/async.ts';
 import { badInput } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import type { SshSettings } from '../../inventory/types.ts';
 import type { ConnectOptions } from '../target.ts';
 import type { Transport } from '../transport.ts';
@@ -68,7 +67,7 @@ async function acquireBastion<C extends Transport>(
   const renewed = context.options.newBastions?.get(jumps.at(-1) ?? '');
   // The cache key needs no secret, because the same identity implies the same passphrase.
   const key = JSON.stringify([jumps, identity, knownHosts, hostKeys, context.options.sshConfig, renewed?.version]);
-  const bastion = getOrAdd(bastions, key, () => {
+  const bastion = bastions.getOrInsertComputed(key, () => {
     // Other runs of this process may wait for the same login, so only the last host to leave cancels it.
     const login = new AbortController();
     const options = { ...context.options, signal: login.signal };

@@ -6,7 +6,6 @@ import { fileURLToPath } from 'node:url';
 import { badInput } from '../../core/errors.ts';
 import { localUserName } from '../../core/local-user.ts';
 import { memoize } from '../../core/memoize.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import { tryReadFile } from '../../core/paths.ts';
 import { wholeRunState } from '../../core/run.ts';
 import type { SshSettings } from '../../inventory/types.ts';
@@ -60,7 +59,7 @@ async function querySharedConfig(destination: SshDestination): Promise<SshConfig
     buildSshArguments({ ...destination, settings: others }),
   ]);
   const answers = getAnswers();
-  const answer = getOrAdd(answers, key, () => ({ name, config: queryConfig(destination) }));
+  const answer = answers.getOrInsertComputed(key, () => ({ name, config: queryConfig(destination) }));
   answer.config.catch(() => answers.delete(key));
   const config = new Map(await answer.config);
   if (getSetting(config, 'hostname') === answer.name) config.set('hostname', [name]);

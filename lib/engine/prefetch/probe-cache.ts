@@ -1,5 +1,4 @@
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import type { PreparedStep } from '../../play/role.ts';
 import type { CommandResult } from '../../resources/contract.ts';
 import type { Script } from '../../script/sh.ts';
@@ -61,7 +60,7 @@ export function createProbeCache(onTimeout?: (host: string) => void): ProbeCache
   // Most scripts are the same on all hosts, so each text is stored once.
   const scriptsByText = new Map<string, Script>();
   const intern = (script: Script): Script =>
-    isCacheable(script) ? getOrAdd(scriptsByText, script.text, () => script) : script;
+    isCacheable(script) ? scriptsByText.getOrInsertComputed(script.text, () => script) : script;
 
   return {
     generation: () => generation,
@@ -79,7 +78,7 @@ export function createProbeCache(onTimeout?: (host: string) => void): ProbeCache
       const { name } = target.host;
       if (timeouts.has(name)) return Promise.reject(timeouts.get(name));
 
-      const entries = getOrAdd(entriesByHost, name, () => new Map());
+      const entries = entriesByHost.getOrInsertComputed(name, () => new Map());
       const keys = scripts.map(intern);
 
       const isStale = (script: Script): boolean => (entries.get(script)?.trip.generation ?? -1) < minGeneration;

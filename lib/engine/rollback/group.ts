@@ -1,7 +1,6 @@
 // Runs the resources of one `withRollback` on one host. lib/resources/rollback/README.md describes the steps.
 
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import { type AnyResource, effectOf, type Outcome } from '../../resources/contract.ts';
 import { shortHash } from '../../resources/handlers/watch.ts';
 import type { Note } from '../../resources/note-ids.ts';
@@ -49,7 +48,9 @@ export function startRollbacks(call: EnsureCall): void {
     if (marker === undefined) continue;
 
     const pending = pendingOf(marker.state);
-    const earlier = getOrAdd(earlierStates, pending?.name ?? shortSpelling(marker.resource.id), () => ({ pending }));
+    const earlier = earlierStates.getOrInsertComputed(pending?.name ?? shortSpelling(marker.resource.id), () => ({
+      pending,
+    }));
     const members = call.items.slice(first, last);
     const group = new Group(call, members, marker, earlier);
     for (const item of [...members, marker]) item.rollback = group;

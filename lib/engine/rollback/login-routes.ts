@@ -14,7 +14,6 @@ import {
 } from '../../connection/index.ts';
 import { abortable } from '../../core/async.ts';
 import { memoizeWeakly } from '../../core/memoize.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import type { Host } from '../../inventory/types.ts';
 import { sh } from '../../script/sh.ts';
 
@@ -54,7 +53,13 @@ export class LoginRoutes {
   /** Call it once the run has logged in. */
   add(host: Host, session?: Session): void {
     if (!host.local && host.container === undefined)
-      getOrAdd(this.#hosts, host.name, () => ({ host, session, checks: [], isOutdated: false, renewals: [] }));
+      this.#hosts.getOrInsertComputed(host.name, () => ({
+        host,
+        session,
+        checks: [],
+        isOutdated: false,
+        renewals: [],
+      }));
   }
 
   recordChange(name: string): void {

@@ -2,7 +2,6 @@
 // this, because its first host may need no change.
 
 import { type KonvergeError, refused } from '../../core/errors.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import type { HostOrder } from './host-order.ts';
 
 /** For each subject. Values that differ on every host would otherwise change one host at a time. */
@@ -107,7 +106,7 @@ interface TrialQueue {
 function createTrials(onPassed: () => void): TrialQueue {
   const byGroup = new Map<string, Trials>();
   const trialsOf = (group: string): Trials =>
-    getOrAdd(byGroup, group, (): Trials => ({ passed: new Set(), counts: new Map() }));
+    byGroup.getOrInsertComputed(group, (): Trials => ({ passed: new Set(), counts: new Map() }));
 
   function needsTrial({ group, change, subject = '' }: Trial): boolean {
     const { passed, counts } = trialsOf(group);

@@ -1,6 +1,5 @@
 // Finds what a playbook no longer declares. docs/operations/undeclared.md has the rules.
 
-import { getOrAdd } from '../../core/objects.ts';
 import { withPause } from '../../play/recording.ts';
 import type { RoleContext } from '../../play/role.ts';
 import type { ResourceStatus } from '../../report/events.ts';
@@ -31,7 +30,7 @@ export interface RoleTracker {
 export function createDeclarationTracker(options: RecordOptions): DeclarationTracker {
   const records = new Map<string, HostRecord>();
   const recordOf = ({ host, session }: ConnectedHost): HostRecord =>
-    getOrAdd(records, host.name, () => new HostRecord(host.name, session, options));
+    records.getOrInsertComputed(host.name, () => new HostRecord(host.name, session, options));
   return {
     startRole: (host, role, failures) => trackRole(recordOf, host, role, failures),
     async finish(host, isComplete) {

@@ -1,5 +1,5 @@
 import type { KonvergeError } from '../../core/errors.ts';
-import { getOrAdd, groupBy } from '../../core/objects.ts';
+import { groupBy } from '../../core/objects.ts';
 import { formatChanges, listNamedChanges } from '../changes.ts';
 import { formatResourceDiffs } from '../diffs.ts';
 import { type EventOfType, isChange, type Recap, type RunEvent, type StoppedRun, type Undeclared } from '../events.ts';
@@ -95,7 +95,7 @@ export function createModelBuilder(): { show(event: RunEvent): void; model(): Mo
 }
 
 function getLane(lanes: Map<string, Lane>, host: string): Lane {
-  return getOrAdd(lanes, host, () => ({ host, bars: [] }));
+  return lanes.getOrInsertComputed(host, () => ({ host, bars: [] }));
 }
 
 function endPlay(plays: Model['plays'], event: EventOfType<'play-end'>): void {

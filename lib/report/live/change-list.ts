@@ -1,5 +1,4 @@
 import { formatCount } from '../../core/count.ts';
-import { getOrAdd } from '../../core/objects.ts';
 import { describeChange } from '../changes.ts';
 import { formatResourceDiffs, paintDiff } from '../diffs.ts';
 import { formatOrigin } from '../event-lines.ts';
@@ -40,7 +39,7 @@ export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean 
   let allHosts: readonly string[] = [];
   let playNumber = 0;
   const selectRole = (role: string): Map<string, ResourceChanges> =>
-    getOrAdd(roles, `${playNumber} ${role}`, () => new Map());
+    roles.getOrInsertComputed(`${playNumber} ${role}`, () => new Map());
   const add = (event: EventOfType<'resource'>): void => {
     const { host, role, kind, id } = event;
     const on = event.on === host ? undefined : event.on;
@@ -48,11 +47,14 @@ export function createChangeList({ paint, diff }: { paint: Paint; diff: boolean 
     const hostKey = JSON.stringify([playNumber, host, role, kind, id]);
     const nth = (occurrences.get(hostKey) ?? 0) + 1;
     occurrences.set(hostKey, nth);
-    const variants = getOrAdd(selectRole(role), JSON.stringify([kind, id, nth]), (): ResourceChanges => new Map());
+    const variants = selectRole(role).getOrInsertComputed(
+      JSON.stringify([kind, id, nth]),
+      (): ResourceChanges => new Map(),
+    );
     const text = formatChange(event, diff, paint);
     const diffLines = diff ? formatResourceDiffs(event).flatMap((each) => paintDiff(each, paint)) : [];
     const key = JSON.stringify([on, text, diffLines]);
-    getOrAdd(variants, key, (): SharedChange => ({ role, on, text, diffLines, hosts: [] })).hosts.push(host);
+    variants.getOrInsertComputed(key, (): SharedChange => ({ role, on, text, diffLines, hosts: [] })).hosts.push(host);
   };
   return {
     show(event) {

@@ -10,7 +10,6 @@ import { roleVars } from '../../../cluster/role-vars.ts';
 import { type ClusterVars, clusterVars } from '../../../cluster/vars.ts';
 import { getStatus } from '../../../commands/status/index.ts';
 import { connectLocal, type Session } from '../../../lib/connection/index.ts';
-import { getOrAdd } from '../../../lib/core/objects.ts';
 import { createBatchedReader } from '../../../lib/engine/batched-reader.ts';
 import type { ConnectedHost } from '../../../lib/engine/host-pool.ts';
 import { createProbeCache } from '../../../lib/engine/prefetch/probe-cache.ts';
@@ -109,7 +108,7 @@ function createSession(name: string): Session {
 function connect(name: string): ConnectedHost {
   const host = hostsByName.get(name);
   if (host === undefined) throw new Error(`no host ${name}`);
-  return getOrAdd(connections, name, () => ({ host, session: createSession(name), facts: fakeFacts(host) }));
+  return connections.getOrInsertComputed(name, () => ({ host, session: createSession(name), facts: fakeFacts(host) }));
 }
 
 async function runSteps(...steps: readonly Step<ClusterVars>[]): Promise<void> {

@@ -10,7 +10,7 @@ const maps = new Map<string, SourceMap>();
 
 /** Rewrites the positions in a V8 stack trace from the bundle to konverge's source files. */
 export function mapStackToSources(stack: string): string {
-  const folders = [pathToFileURL(bundleFolder).href, bundleFolder].map(RegExp.escape).join('|');
+  const folders = [pathToFileURL(bundleFolder).href, bundleFolder].map((folder) => RegExp.escape(folder)).join('|');
   return stack.replaceAll(new RegExp(`(?:${folders})/([\\w-]+\\.js):(\\d+):(\\d+)`, 'g'), toSourcePosition);
 }
 

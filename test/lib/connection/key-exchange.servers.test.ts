@@ -7,6 +7,9 @@ import { startSshd } from '../../support/sshd.ts';
 import { logIn } from './key-setup.ts';
 
 const mlKem = 'mlkem768x25519-sha256';
+// conda-forge's sshd needs /var/empty, which Debian lacks.
+const withEmptyFolder = 'mount -t tmpfs -o mode=755 none /var && mkdir /var/empty && exec "$@"';
+const wrap = ['unshare', '--mount', 'sh', '-c', withEmptyFolder, 'sh'];
 
 test.each([
   ['', mlKem],
@@ -20,7 +23,7 @@ test.each([
   using folder = mkdtempDisposableSync(join(tmpdir(), 'konverge-kex-'));
   const log = join(folder.path, 'sshd.log');
   const config = `KexAlgorithms curve25519-sha256,${mlKem}\nLogLevel DEBUG1`;
-  const sshd = await startSshd({ program: join(programs, 'sshd'), config, log });
+  const sshd = await startSshd({ program: join(programs, 'sshd'), config, log, wrap });
   onTestFinished(() => sshd.remove());
 
   expect(await logIn(sshd, lines, { identity: sshd.key })).toMatchObject({ transport: 'node-ssh' });

@@ -9,8 +9,8 @@ const minRedactedLength = 6;
 
 const values = new WeakMap<object, unknown>();
 const refusals = new WeakMap<object, () => never>();
-// Sorted longest first, so that a secret that contains another one is masked completely.
-let matchers: readonly SecretMatcher[] = [];
+let matchers: SecretMatcher[] = [];
+let areMatchersSorted = true;
 const registered = new Set<string>();
 /** Finds each shorter secret as a whole word. */
 const shortPatterns = new Map<string, RegExp>();
@@ -130,9 +130,16 @@ export function createShortSecretMask(inputs: readonly unknown[]): (output: stri
 const toWordPattern = (text: string): RegExp =>
   new RegExp(`(?<![\\p{L}\\p{N}])${RegExp.escape(text)}(?![\\p{L}\\p{N}])`, 'gu');
 
+/** Longest first, so that a secret that contains another one is masked completely. */
+function listMatchers(): readonly SecretMatcher[] {
+  if (!areMatchersSorted) matchers.sort((a, b) => b.length - a.length);
+  areMatchersSorted = true;
+  return matchers;
+}
+
 function maskSecrets(text: string): string {
   let clean = toPlainMasks(maskJsonExcerpts(text));
-  for (const { anchors, pattern } of matchers) {
+  for (const { anchors, pattern } of listMatchers()) {
     if (anchors.some((anchor) => clean.includes(anchor))) clean = clean.replaceAll(pattern(), mask);
   }
   return maskUrlCredentials(clean, mask);
@@ -175,6 +182,6 @@ function register(value: string): void {
   const candidates = [value, ...value.split('\n')].flatMap((line) => [line.trim(), (visibleText(line) ?? line).trim()]);
   const added = [...new Set(candidates)].filter((line) => line.length >= minRedactedLength && !registered.has(line));
   for (const line of added) registered.add(line);
-  if (added.length > 0)
-    matchers = [...matchers, ...added.flatMap(buildSecretMatchers)].toSorted((a, b) => b.length - a.length);
+  for (const matcher of added.flatMap(buildSecretMatchers)) matchers.push(matcher);
+  if (added.length > 0) areMatchersSorted = false;
 }

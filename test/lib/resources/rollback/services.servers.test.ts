@@ -197,7 +197,7 @@ test('a run rolls back the changes that a killed run of 387ac8fb has left', asyn
   const box = await installed();
   await output(box, sh`echo wrong >/etc/app.conf; systemctl restart app`);
   await output(box, sh`tar -C /var/lib/konverge -xzf ${fixture('387ac8fb/rollback.tgz')}`);
-  expect(await state(box)).toMatch(/^active wrong wrong group-\w+$/);
+  await expect.poll(() => state(box)).toMatch(/^active wrong wrong group-\w+$/);
 
   const { errors } = await run(box, () => app('wrong\n'));
   expect(errors).toEqual([expect.stringMatching(/rolled back the changes of an interrupted run$/)]);

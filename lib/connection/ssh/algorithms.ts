@@ -4,9 +4,8 @@ import { getSetting, type SshConfig } from './config.ts';
 import { type KnownKey, preferredAlgorithms } from './host-keys.ts';
 
 // What ssh2 offers by default.
-const keyExchanges: readonly KexAlgorithm[] = [
-  // @types/ssh2 describes ssh2 1, which lacks this one.
-  'mlkem768x25519-sha256' as KexAlgorithm,
+const postQuantumKeyExchange = 'mlkem768x25519-sha256';
+const classicalKeyExchanges: readonly KexAlgorithm[] = [
   'curve25519-sha256@libssh.org',
   'curve25519-sha256',
   'ecdh-sha2-nistp256',
@@ -51,7 +50,10 @@ export function selectAlgorithms(config: SshConfig, knownKeys: readonly KnownKey
     remove: all.filter((algorithm) => !isAllowed(config, keyword, algorithm)),
   });
   return {
-    kex: restrict('KexAlgorithms', keyExchanges),
+    // @types/ssh2 lacks the post-quantum name, so only a complete list can leave it out.
+    kex: isAllowed(config, 'KexAlgorithms', postQuantumKeyExchange)
+      ? restrict('KexAlgorithms', classicalKeyExchanges)
+      : classicalKeyExchanges.filter((name) => isAllowed(config, 'KexAlgorithms', name)),
     cipher: restrict('Ciphers', ciphers),
     hmac: restrict('MACs', macs),
     serverHostKey: preferredAlgorithms(knownKeys).filter((name) => isAllowed(config, 'HostKeyAlgorithms', name)),
@@ -61,7 +63,7 @@ export function selectAlgorithms(config: SshConfig, knownKeys: readonly KnownKey
 /** Returns the keywords of ssh_config that allow none of ssh2's algorithms. */
 export function findUnsupportedAlgorithms(config: SshConfig): readonly string[] {
   const lists = {
-    KexAlgorithms: keyExchanges,
+    KexAlgorithms: [postQuantumKeyExchange, ...classicalKeyExchanges],
     Ciphers: ciphers,
     MACs: macs,
     HostKeyAlgorithms: preferredAlgorithms([]),

@@ -3,6 +3,7 @@
 import { existsSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { formatCount } from '../core/count.ts';
+import { asKonvergeError } from '../core/errors.ts';
 import { type Fault, fault } from '../core/faults.ts';
 import { groupBy } from '../core/objects.ts';
 import { wholeRunState } from '../core/run.ts';
@@ -32,7 +33,7 @@ interface Difference {
   readonly message: string;
   /** What removes the difference. */
   readonly step: string;
-  /** Set if a key can decrypt the data although its list lacks that key. */
+  /** Set if a key can, or perhaps can, decrypt the data although its list lacks that key. */
   readonly isLeak?: boolean;
 }
 
@@ -47,13 +48,24 @@ export interface ReaderFindings {
 export async function compareReaders(root: string): Promise<ReaderFindings> {
   const differences: Difference[] = [];
   for (const [file, ciphertexts] of groupBy([...getCiphertexts().values()], (ciphertext) => ciphertext.file)) {
-    // A run needs no list, so one that cannot be read is no error.
-    differences.push(...(await compareWithList(file, ciphertexts, resolveLinks(root)).catch(() => [])));
+    const comparing = compareWithList(file, ciphertexts, resolveLinks(root));
+    differences.push(...(await comparing.catch((error: unknown) => [describeUnchecked(file, error)])));
   }
 
   return {
     faults: summarize(differences.filter(({ isLeak }) => isLeak === true)),
     notes: summarize(differences.filter(({ isLeak }) => isLeak !== true)),
+  };
+}
+
+/** A list that cannot be read may hide a key that was revoked. */
+function describeUnchecked(file: string, error: unknown): Difference {
+  const { message, details } = asKonvergeError(error);
+  return {
+    file,
+    message: `the readers cannot be checked: ${message}`,
+    step: details.fix ?? 'make it readable',
+    isLeak: true,
   };
 }
 

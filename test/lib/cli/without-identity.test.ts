@@ -1,4 +1,4 @@
-import { existsSync, symlinkSync } from 'node:fs';
+import { existsSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { z } from 'zod';
@@ -190,10 +190,17 @@ describe('readers that differ from the list', () => {
     expect(stderr).toContain('qa/vars.yaml  a link leads to the readers in .age-recipients, which lacks a key of qa/');
   });
 
+  test('a list that cannot be read is a fault', async () => {
+    const { folder, run } = createProject({ key: bothKeys, files: { 'all.yaml': shopVars } });
+    writeFileSync(join(folder, '.age-recipients'), `# Jürgen\n${developer.recipient}\n`, 'latin1');
+    const { code, stderr } = await run(['--validate']);
+    expect(stderr).toMatch(/cannot be checked: .*\.age-recipients:1 is not valid UTF-8 \[secret-readers\]/);
+    expect(code).toBe(3);
+  });
+
   test.each([
     ['the listed readers', `${production.recipient}\n${production.recipient} # twice`],
     ['an empty list', ''],
-    ['a list that cannot be read', '<<<<<<< HEAD\nage1a\n=======\nage1b\n>>>>>>> main\n'],
   ])('there is no note for %s', async (_, list) => {
     const { code, stderr } = await validate({
       key: bothKeys,

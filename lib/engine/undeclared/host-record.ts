@@ -58,6 +58,8 @@ export class HostRecord {
   /** What the file holds. Undefined if it must be written in any case. */
   #written: Entries | undefined;
   #writeError: string | undefined;
+  /** The keys of the subjects whose apply has failed, and may have created them. */
+  readonly #failed = new Set<string>();
 
   constructor(host: string, session: Session, options: RecordOptions) {
     this.#session = session;
@@ -116,6 +118,10 @@ export class HostRecord {
     this.declarations.declare(resource, declarer, (subject) => this.#findOrigin(subject, { state }));
   }
 
+  noteFailure(resource: AnyResource): void {
+    for (const subject of subjectsOf(resource)) this.#failed.add(subjectKey(subject));
+  }
+
   /** Returns what a complete run has not declared, and is still on the host. Forgets what is gone. */
   async findUndeclared(): Promise<Leftovers> {
     const { entries, absentKeys } = this.declarations;
@@ -143,8 +149,13 @@ export class HostRecord {
     const { entries, pending } = this.declarations;
     // What a failed role has not created may be created by hand before the next run.
     const unconfirmed = [...pending.values()].filter(({ origin }) => origin !== 'found');
-    for (const { entry, presence } of await this.#probe(unconfirmed, existenceProbe))
-      if (presence.state !== 'absent') entries.set(subjectKey(entry), entry);
+    for (const { entry, presence } of await this.#probe(unconfirmed, existenceProbe)) {
+      const key = subjectKey(entry);
+      // The run has not reported its resource, so an earlier one may have brought it.
+      const isInDoubt = presence.state === 'present' && !this.#failed.has(key);
+      const { origin: _origin, foundGroup: _foundGroup, ...withoutOrigin } = entry;
+      if (presence.state !== 'absent') entries.set(key, isInDoubt ? withoutOrigin : entry);
+    }
 
     if (!isDeepStrictEqual(entries, this.#written)) await this.#write(new Map(entries));
     if (this.#writeError !== undefined)

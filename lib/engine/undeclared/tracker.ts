@@ -75,7 +75,7 @@ function trackRole(
       const { declarations } = recordOf(target);
       const isOwn = isRecorded(target) && !mayStay(resource);
       if (!isOwn) declarations.handOver(resource);
-      if (status === 'failed') return;
+      if (status === 'failed') return recordOf(target).noteFailure(resource);
 
       if (isOwn) record.declare(resource, declarer, status === 'ok');
       declarations.declareAbsent(resource);

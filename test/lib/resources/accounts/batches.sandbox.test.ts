@@ -191,3 +191,13 @@ it('records what an earlier resource of the call has brought', async () => {
   expect(await run([group('al'), ...withKey('al')])).toMatchObject({ exitCode: 0 });
   expect(await readOrigins(host)).toEqual(['key of al found', 'user al created with a group']);
 });
+
+it('does not claim what an earlier resource has brought, if the run fails before its turn', async () => {
+  const host = await machine();
+  await host.sh(sh`touch /etc/skel/.vimrc`);
+  const run = await playbookOn(host);
+  const vimrc = k.file('/home/al/.vimrc', { content: 'set number\n' });
+  expect(await run([user('al'), user('bo', { groups: ['missing'] }), vimrc])).toMatchObject({ exitCode: 2 });
+
+  expect(await readOrigins(host)).toEqual(['file /home/al/.vimrc undefined', 'user al created']);
+});

@@ -3,7 +3,6 @@ import type { Session } from '../../connection/session.ts';
 import { asKonvergeError, isHostError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isAccepted } from '../../core/warning.ts';
-import { batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
@@ -104,11 +103,11 @@ export class HostRecord {
     return [...known, ...(await this.#probe(toProbe, existenceProbe))];
   }
 
-  /** A batch is recorded as a whole, but may end early, because a new link has changed what a later path leads to. */
+  /** Neighbors are recorded together, but an earlier one may bring the subject of a later one, or redirect its path. */
   #reopenOrigin(resource: AnyResource): void {
     const { pending } = this.declarations;
-    if (pending.size === 0 || batchableOf(resource) === undefined) return;
-    for (const subject of subjectsOf(resource)) pending.delete(subjectKey(subject));
+    if (pending.size === 0) return;
+    for (const key of subjectsOf(resource).map(subjectKey)) if (!this.#failed.has(key)) pending.delete(key);
   }
 
   /** A resource that needs no change has found its subjects on the host. */

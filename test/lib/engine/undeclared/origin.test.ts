@@ -62,6 +62,14 @@ test('a file that a new link makes visible under another name was found', async 
   expect(verdicts(await run([role('app', link)]))).toEqual({ same: found, data: found, new: 'code' });
 });
 
+test('a file that its neighbor brings was found, also if neither can join a batch', async () => {
+  const { run, path } = await setUp();
+  const validate = (temp: string) => sh`cp ${temp} ${path('brought')}`;
+  const files = ['first', 'brought'].map((name) => file(path(name), { content: '', validate, ...currentOwner }));
+  await run([role('app', files)]);
+  expect(verdicts(await run(empty))).toEqual({ first: 'code', brought: found });
+});
+
 test('the record of new files and links between other simple resources takes one round trip, before their writes', async () => {
   const { run, file: own, path, trips } = await setUp();
   const listTrips = async (start: typeof run, dir: string) => {

@@ -6,7 +6,7 @@ import { isAccepted } from '../../core/warning.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
 import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
-import { existenceIn } from '../../resources/subjects/existence.ts';
+import { type Existence, existenceIn } from '../../resources/subjects/existence.ts';
 import { type Presence, unknown } from '../../resources/subjects/presence.ts';
 import { existenceProbe, presenceProbe } from '../../resources/subjects/removal.ts';
 import { takesOver } from '../../resources/subjects/takeovers.ts';
@@ -93,6 +93,7 @@ export class HostRecord {
       const existenceOf = isOutdated ? undefined : existenceIn(resource, state);
       // The first item is applied without a check of its state, so an outdated one is worth a probe.
       if (existenceOf !== undefined || (i === 0 && isOutdated)) this.#reopenOrigin(resource);
+      if (existenceOf !== undefined) this.#reopenMissingUsers(resource, existenceOf);
 
       for (const entry of this.declarations.listAdditions(resource, declarer)) {
         if (existenceOf !== undefined) known.push({ entry, presence: existenceOf(entry) });
@@ -108,6 +109,15 @@ export class HostRecord {
     const { pending } = this.declarations;
     if (pending.size === 0) return;
     for (const key of subjectsOf(resource).map(subjectKey)) if (!this.#failed.has(key)) pending.delete(key);
+  }
+
+  /** A killed run may have recorded a user before an earlier resource has created the group of that name. */
+  #reopenMissingUsers(resource: AnyResource, existenceOf: (subject: Subject) => Existence): void {
+    const { entries } = this.declarations;
+    for (const subject of subjectsOf(resource)) {
+      const key = subjectKey(subject);
+      if (entries.get(key)?.origin === 'created' && existenceOf(subject).hasGroup === true) entries.delete(key);
+    }
   }
 
   /** A resource that needs no change has found its subjects on the host. */

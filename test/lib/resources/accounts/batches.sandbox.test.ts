@@ -192,6 +192,17 @@ it('records what an earlier resource of the call has brought', async () => {
   expect(await readOrigins(host)).toEqual(['key of al found', 'user al created with a group']);
 });
 
+it('records the group of a user whom a killed run has only announced', async () => {
+  const host = await machine();
+  const run = await playbookOn(host);
+  const declare = () => [group('al'), group('bo'), user('al')];
+  expect(await run(declare(), 1)).toMatchObject({ failures: [{ error: { message: 'killed' } }] });
+  expect(await readOrigins(host)).toEqual(['user al created']);
+
+  expect(await run(declare())).toMatchObject({ exitCode: 0 });
+  expect(await readOrigins(host)).toEqual(['user al created with a group']);
+});
+
 it('does not claim what an earlier resource has brought, if the run fails before its turn', async () => {
   const host = await machine();
   await host.sh(sh`touch /etc/skel/.vimrc`);

@@ -260,11 +260,13 @@ function splitForBatch(update: ServiceUpdate): SplitCommand {
   const { unit, plan, state, record } = update;
   // If systemd creates the link itself, its newer versions report every unit as outdated until the reload.
   const enable = sh`SYSTEMCTL_INSTALL_CLIENT_SIDE=1 systemctl enable --no-reload -- ${state.id || unit}`;
+  // Also= enables other units, which a later start of the batch may want.
+  const loadOthers = sh`! systemctl cat -- ${unit} 2>/dev/null | grep -q '^[[:space:]]*Also[[:space:]]*=' || ${daemonReload}`;
   // What follows a service may depend on it, so only timers share their wait.
   const isTimer = unit.endsWith('.timer');
   const now = lines(
     prelude(unit),
-    plan.enabled === true ? sh`${enable} || fail 'could not be enabled'` : sh``,
+    plan.enabled === true ? sh`${enable} && { ${loadOthers}; } || fail 'could not be enabled'` : sh``,
     plan.running === true ? startScript(unit, 'start') : sh``,
     record === undefined ? sh`` : startRecordScript(update, record, record.readLoaded),
     plan.running === true && !isTimer ? stabilityCheck(unit, false) : sh``,

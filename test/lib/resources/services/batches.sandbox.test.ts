@@ -113,6 +113,19 @@ test.each<[string, () => readonly AnyResource[]]>([
   expect(cost?.changes).toBeGreaterThan(0);
 });
 
+test('a start includes what an earlier service has enabled with Also=', async () => {
+  const run = '[Service]\nExecStart=/bin/sleep 1000\n[Install]\n';
+  const before = () => [
+    // The order keeps b loaded, so systemd does not read its links again.
+    unit('a.service', { content: `[Unit]\nBefore=b.service\n${run}WantedBy=multi-user.target\nAlso=c.service\n` }),
+    unitOf('b'),
+    unit('c.service', { content: `${run}WantedBy=b.service\n` }),
+    service('a', { running: true }),
+  ];
+  const [, cost] = await compare(before, () => [service('a', { enabled: true }), service('b', { running: true })]);
+  expect(cost?.changes).toBe(2);
+});
+
 test('a service that crashes fails the host before its neighbor is written or started', async () => {
   const { observe, inBatches } = await openHost();
   const { log } = await observe(inBatches(), [...daemon('a', 1, '/bin/sh -c "sleep 0.1; exit 1"'), ...daemon('b')]);

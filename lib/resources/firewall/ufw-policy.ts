@@ -26,8 +26,15 @@ export interface UfwPolicies {
 const actions: Readonly<Record<string, Action>> = { ACCEPT: 'allow', DROP: 'deny', REJECT: 'reject' };
 
 /** Reads the iptables target that the pattern captures. */
-export const parsePolicy = (output: string, pattern: RegExp): Action | undefined =>
+const parsePolicy = (output: string, pattern: RegExp): Action | undefined =>
   actions[pattern.exec(output)?.[1]?.toUpperCase() ?? ''];
+
+/** Returns a setting of ufw's files in upper case. For ufw, the last line with that name counts. */
+export const parseSetting = (output: string, name: string): string | undefined =>
+  [...output.matchAll(new RegExp(`^${name}=["']?(\\w+)`, 'gm'))].at(-1)?.[1]?.toUpperCase();
+
+export const parseDefaultPolicy = (output: string, chain: 'INPUT' | 'FORWARD'): Action | undefined =>
+  actions[parseSetting(output, `DEFAULT_${chain}_POLICY`) ?? ''];
 
 const toForwarded = (action: Action | undefined): Forwarded => (action === 'allow' ? 'allow' : 'deny');
 
@@ -41,7 +48,7 @@ export function parseUfwPolicies(output: string): UfwPolicies {
   const loadedForwarded = loaded('forward');
 
   return {
-    forwarded: toForwarded(parsePolicy(output, /^DEFAULT_FORWARD_POLICY=["']?(\w+)/im)),
+    forwarded: toForwarded(parseDefaultPolicy(output, 'FORWARD')),
     loadedIncoming: loaded('input'),
     loadedForwarded: loadedForwarded && toForwarded(loadedForwarded),
     isUnitInactive: /^ActiveState=(?:inactive|failed)$/m.test(output) && !/^LoadState=not-found$/m.test(output),

@@ -30,7 +30,7 @@ import {
   sourcesOf,
   toNetwork,
 } from './rule.ts';
-import { parsePolicy } from './ufw-policy.ts';
+import { parseDefaultPolicy, parseSetting } from './ufw-policy.ts';
 import { listPositions } from './ufw-positions.ts';
 
 /** Prints nothing if ufw is not installed. */
@@ -75,14 +75,14 @@ export interface UfwState {
 
 export function parseUfw(output: string): UfwState | undefined {
   if (output === '') return undefined;
-  const incoming = parsePolicy(output, /^DEFAULT_INPUT_POLICY=["']?(\w+)/im) ?? 'deny';
+  const incoming = parseDefaultPolicy(output, 'INPUT') ?? 'deny';
   const tuples = [...output.matchAll(/^### tuple ### (.*?)(?: comment=(\w*))?\s*$/gm)];
   const positions = listPositions(tuples.map(([, tuple = '']) => tuple.split(' ')));
   return {
     isActive: output.startsWith('active'),
-    isEnabled: /^ENABLED=["']?yes/im.test(output),
+    isEnabled: parseSetting(output, 'ENABLED') === 'YES',
     incoming,
-    hasIpv6: /^IPV6=["']?yes/im.test(output) && !/^no IPv6$/m.test(output),
+    hasIpv6: parseSetting(output, 'IPV6') === 'YES' && !/^no IPv6$/m.test(output),
     hasRoutes: /^### tuple ### route:(?:allow|limit)/m.test(output),
     before: parseIptables(output),
     rules: tuples.flatMap(([, tuple = '', hex = ''], i) =>

@@ -135,7 +135,7 @@ test('100 rules take few round trips, also if an earlier resource installs ufw',
 
   const { trips } = await ensureCounting(await connect(host), [install, ...rules], true);
   expect(await host.sh(sh`grep -c 'tuple ### allow tcp 5432 ' /etc/ufw/user.rules`)).toBe('100');
-  expect(trips).toBe(8);
+  expect(trips).toBe(5);
 });
 
 test('firewalld splits and joins ranges as the earlier rules have left them', async () => {

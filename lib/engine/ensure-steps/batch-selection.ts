@@ -4,6 +4,7 @@ import type { SequenceStep } from '../../connection/session.ts';
 import { asKonvergeError } from '../../core/errors.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, RunProgress } from '../../resources/contract.ts';
+import { areDifferentValues } from '../../resources/files/contradictions.ts';
 import { touchStamp, triggersOf } from '../../resources/handlers/watch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
@@ -13,6 +14,7 @@ import { type RecordedCommand, recordCommands } from './batch-recording.ts';
 import { type BatchedSave, type EnsureCall, type Item, resourcesOf } from './call.ts';
 import { listNotifyScripts, notifies } from './handlers.ts';
 import { reprobe, setStates } from './probe.ts';
+import { findConflict } from './refuse.ts';
 
 /** The check of an unchanged resource starts processes, so beyond this many a new round trip costs less. */
 const maxUnchangedInARow = 10;
@@ -56,6 +58,8 @@ export async function selectWrites(call: EnsureCall, first: Item): Promise<reado
     states.set(item, state);
     if (item !== first) checks.push(write.isAsProbed);
     if (write.commands.length === 0) continue;
+    const passed = candidates.slice(0, candidates.indexOf(item));
+    if (item !== first && mayBeRefused(call, prior, { resource, state }, passed)) break;
     // A postponed script would run without the guard of the rollback.
     if (item.rollback !== undefined && listPostponed(write.commands).length > 0) break;
     const earlierCommands = writes.flatMap(({ commands }) => commands);
@@ -113,6 +117,19 @@ async function refreshFamily(
     if (asKonvergeError(error).code === 'ProbeFailed') return false;
     throw error;
   }
+}
+
+/** A conflict must be refused before the write. The tracker learns of the items of this batch only in their turns. */
+function mayBeRefused(
+  call: EnsureCall,
+  prior: RunProgress,
+  { resource, state }: Item,
+  passed: readonly Item[],
+): boolean {
+  const contradictsPassed = Object.entries(resource.manages ?? {}).some(([setting, value]) =>
+    passed.some((other) => areDifferentValues(other.resource.manages?.[setting], value)),
+  );
+  return contradictsPassed || findConflict(call, resource, resource.diff(state, prior)) !== undefined;
 }
 
 interface DescribedWrite extends BatchedWrite {

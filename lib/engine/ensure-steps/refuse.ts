@@ -1,5 +1,5 @@
 import type { KonvergeError } from '../../core/errors.ts';
-import type { AnyResource } from '../../resources/contract.ts';
+import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
 import { refusalOf } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { findChangesForRoot, predictChanges, type UnprivilegedUser } from '../without-root.ts';
@@ -15,6 +15,16 @@ export async function throwIfAnyRefused(call: EnsureCall): Promise<void> {
 export function throwIfRefused(context: EnsureContext, { resource, state }: Item): void {
   const refusal = refusalOf(resource, state) ?? context.conflicts?.refuse(resource);
   if (refusal !== undefined) reportAndThrow(context, resource, refusal);
+}
+
+/** Returns an error if the changes would undo an earlier resource. */
+export function findConflict(
+  { context, items }: EnsureCall,
+  resource: AnyResource,
+  changes: readonly Change[],
+): KonvergeError | undefined {
+  if (effectOf(resource) !== 'change' || changes.every(({ isDetail }) => isDetail === true)) return undefined;
+  return context.conflicts?.refuseChange(resource, () => resourcesOf(items));
 }
 
 async function refuseChangesForRoot({ context, items, prior }: EnsureCall, user: UnprivilegedUser): Promise<void> {

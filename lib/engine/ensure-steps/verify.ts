@@ -1,12 +1,13 @@
 import { didNotConverge, type KonvergeError } from '../../core/errors.ts';
 import { listNamedChanges } from '../../report/changes.ts';
-import { type Change, effectOf } from '../../resources/contract.ts';
+import type { Change } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
 import { withCheckOutput } from '../../resources/unless.ts';
 import { describeChanges, resourceTitle } from '../results.ts';
 import type { Applied } from './apply.ts';
 import { type EnsureCall, type Item, priorAfter, resourcesOf } from './call.ts';
 import { reprobe } from './probe.ts';
+import { findConflict } from './refuse.ts';
 
 /** @throws DidNotConverge if the resource still differs after its apply */
 export function assertConverged(call: EnsureCall, item: Item, { output }: Applied): void {
@@ -24,9 +25,8 @@ export function throwIfProbeFailed({ resource, probeError }: Item): void {
 }
 
 /** @throws Refused if the changes would undo an earlier resource */
-export function throwIfConflicting({ context, items }: EnsureCall, item: Item, changes: readonly Change[]): void {
-  if (effectOf(item.resource) !== 'change' || changes.every(({ isDetail }) => isDetail === true)) return;
-  const refusal = context.conflicts?.refuseChange(item.resource, () => resourcesOf(items));
+export function throwIfConflicting(call: EnsureCall, item: Item, changes: readonly Change[]): void {
+  const refusal = findConflict(call, item.resource, changes);
   // A batch has already written it.
   if (refusal !== undefined) throw item.sent === undefined ? refusal : refusal.with({ touched: true });
 }

@@ -1,8 +1,9 @@
 // Batches of resources that run programs. Each resource here is a stub whose state is a file with its name.
 
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { connectionLost, timedOut } from '../../../lib/core/errors.ts';
+import { createConflictTracker } from '../../../lib/engine/conflicts.ts';
 import { file, type Script, secret, sh, type Writer } from '../../../lib/index.ts';
 import { withBatchedWrite } from '../../../lib/resources/batched-write.ts';
 import { currentOwner, tempDir } from '../../support/resource-harness.ts';
@@ -26,7 +27,7 @@ const stub = (dir: string, id: string, apply = inTwoCommands) =>
       diff: (state: string) => (state === 'done' ? [] : [{ path: 'create' }]),
       apply: (host: Writer, state: string) => apply(host, sh`printf done >${`${dir}/${id}`}`, state),
     },
-    { describe: () => ({ isAsProbed: sh`[ ! -e ${`${dir}/${id}`} ]` }) },
+    { describe: (state: string) => ({ isAsProbed: sh`[ "$(cat ${`${dir}/${id}`} 2>/dev/null)" = ${state} ]` }) },
   );
 
 const middles: Record<string, [Apply, number]> = {
@@ -78,6 +79,31 @@ test('a file and a program do not share a batch', async () => {
   const rewritten = file(`${dir}/a`, { ...currentOwner, mode: 0o644, content: 'first' });
   const rewrite = stub(dir, 'b', (host, create) => host.run(sh`printf second >${`${dir}/a`}; ${create}`));
   expect(await ensure(local, [rewritten, rewrite])).toMatchObject([{ status: 'changed' }, { status: 'changed' }]);
+});
+
+test.each([
+  ['another role', ['x'], ['a', 'y', 'b']],
+  ['an earlier write of the batch', [], ['a', 'x', 'y', 'b']],
+  ['an up-to-date resource within the batch', [], ['a', 'done', 'y', 'b']],
+])('a resource that undoes %s is refused before its write', async (_, ofFirstRole, ofSecondRole) => {
+  async function run(session: typeof local) {
+    const dir = await tempDir();
+    writeFileSync(`${dir}/done`, 'done');
+    const declare = (id: string) => Object.assign(stub(dir, id), /^[ab]$/.test(id) ? {} : { manages: { port: id } });
+    const changes: Parameters<typeof createConflictTracker>[0] = [];
+    const runRole = (role: string, ids: readonly string[]) =>
+      ensure(session, ids.map(declare), {
+        conflicts: createConflictTracker(changes, role, () => {}, { subscribe: () => {} }),
+      });
+
+    await runRole('first', ofFirstRole);
+    return { log: await runRole('second', ofSecondRole), files: readdirSync(dir) };
+  }
+
+  const batched = await run(local);
+  expect(batched.files).not.toContain('y');
+  expect(batched.log.at(-1)).toMatchObject({ message: expect.stringContaining('stub y undoes') });
+  expect(batched).toEqual(await run(withSequence(undefined)));
 });
 
 test('a timeout belongs to the resource whose command has not ended', async () => {

@@ -1,4 +1,5 @@
 import { redact } from './secret.ts';
+import { withDeepStacks } from './stack.ts';
 
 /** Where a failure happened. Each layer of the engine adds the fields that it can supply. */
 export interface ErrorLocation {
@@ -74,7 +75,7 @@ export class KonvergeError extends Error {
 
 /** Invalid flags, vars or inventory, detected before any host is contacted. Exit code 3. */
 export const badInput = (message: string, details: ErrorDetails & Pick<Diagnostic, 'fix'>): KonvergeError =>
-  new KonvergeError('BadInput', message, { touched: false, ...details });
+  withDeepStacks(() => new KonvergeError('BadInput', message, { touched: false, ...details }));
 
 /** The host cannot be reached, or authentication failed. Exit code 4. */
 export const unreachable = (message: string, details?: ErrorDetails): KonvergeError =>

@@ -42,12 +42,18 @@ export function findUserLine(stack: string | undefined): string | undefined {
 
 /** Returns the line of the role or playbook that is running. It is slow, so call it only to report a problem. */
 export function findCurrentLine(): string | undefined {
+  return findUserLine(withDeepStacks(() => captureStack(findCurrentLine)).stack);
+}
+
+/** The default of 10 frames may end inside a resource, before the line of the role. */
+export function withDeepStacks<T>(capture: () => T): T {
   const limit = Error.stackTraceLimit;
-  // The default of 10 frames may end inside a resource.
   Error.stackTraceLimit = 100;
-  const { stack } = captureStack(findCurrentLine);
-  Error.stackTraceLimit = limit;
-  return findUserLine(stack);
+  try {
+    return capture();
+  } finally {
+    Error.stackTraceLimit = limit;
+  }
 }
 
 /** Whether the innermost frame of a stack trace is konverge's own code. */

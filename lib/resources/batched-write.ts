@@ -43,6 +43,18 @@ export interface Batchable<State = unknown> {
 /** Unlike a trait, this does not pass to a copy of the resource, which may have another `diff` or `apply`. */
 const batchables = new WeakMap<AnyResource, Batchable>();
 
+/**
+ * Lets the resource send its commands in one round trip with those of its neighbors. See docs/extending/resources.md.
+ * @example
+ * ```ts
+ * const marker = command('marker', { run: sh`touch /srv/marker`, unless: sh`[ -e /srv/marker ]` });
+ * const batched = withBatchedWrite(
+ *   { ...marker, apply: async (writer) => void (await writer.run(sh`touch /srv/marker`)) },
+ *   { describe: (state) => (state.satisfied ? undefined : { isAsProbed: sh`[ ! -e /srv/marker ]` }) },
+ * );
+ * await ensure(batched);
+ * ```
+ */
 export function withBatchedWrite<State, R extends Resource<State, unknown>>(
   resource: R & Resource<State, unknown>,
   batchable: Batchable<State>,

@@ -1,3 +1,10 @@
+/* evidence
+needs: no lab
+covers: [entries, scripts/build]
+proves:
+  Installation from an archive without install scripts, and from git: hosts without a cluster
+*/
+
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -13,7 +13,10 @@ async function countProcesses(host: Machine, resource: AnyResource): Promise<num
   const items = await Promise.all(
     resources.map(async (each) => ({ resource: each, state: await probeOn('dash', each, host.environment) })),
   );
-  const [, write] = selectWrites({ context: {}, prior: noPriorChanges, items }, items[0]);
+  const [, write] = await selectWrites(
+    { context: { session: { host: 'host' } }, prior: noPriorChanges, items },
+    items[0],
+  );
   const { script } = buildSequence(write.steps);
 
   // In a new PID namespace, the id of the newest process is their number, including the shell's.

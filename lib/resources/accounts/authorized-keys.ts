@@ -271,7 +271,8 @@ async function writeInHome(
       fix: 'create it with user() before the keys, or correct the name',
     });
   }
-  const sshDir = directory(target.directory.path, target.directory.ownership);
+  const { mode, owner, group } = target.directory.ownership;
+  const sshDir = directory(target.directory.path, { mode, owner, group });
   if (sshDir.diff(state.directory, prior).length > 0) await sshDir.apply(host, state.directory, prior);
   await atomicWrite(host, target.file.path, { content, ...target.file.ownership });
 }

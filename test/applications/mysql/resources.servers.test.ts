@@ -162,7 +162,12 @@ INSTALL PLUGIN auth_socket SONAME 'auth_socket.so'; CREATE USER peer@localhost I
       'grant LOCK TABLES',
       'revoke INSERT',
     ]);
-    expect(server.readLogs().toString()).not.toMatch(/REVOKE (ALL|.*SELECT).*`delta`/);
+    // The binary log has no newline between its statements.
+    const revocations = server
+      .readLogs()
+      .toString()
+      .match(/REVOKE [A-Z ,]+ ON `delta`/g);
+    expect(new Set(revocations)).toEqual(new Set(['REVOKE INSERT ON `delta`']));
   });
 
   test.each(['*', 'every'])("ALL on %s is the server's own ALL", async (database) => {

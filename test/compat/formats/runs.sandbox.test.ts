@@ -1,5 +1,5 @@
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { konvergeVersion } from '../../../lib/core/package-version.ts';
@@ -158,6 +158,7 @@ test('two installed builds of one version count as different code', async () => 
   for (const file of ['lib', 'package.json']) {
     cpSync(join(folder, 'node_modules/konverge', file), join(folder, installed, file), { recursive: true });
   }
+  symlinkSync(join(import.meta.dirname, '../../../node_modules'), join(folder, installed, 'node_modules'));
   expect(existsSync(join(folder, 'node_modules/konverge/dist/bundle.json'))).toBe(true);
   write(
     'demo.ts',

@@ -10,7 +10,7 @@ import { evidencePage } from './evidence/page.ts';
 import { readResults } from './evidence/results.ts';
 import { hostPathsTable } from './host-paths.ts';
 import { groupBy, markdownTable, replaceSection } from './markdown.ts';
-import { loadRoleSchema, roleNames } from './roles.ts';
+import { loadRoleSchema, rolesWithPage } from './roles.ts';
 import { findSharedVars, formatRoleVars, type OtherTable, type TopLevelVar, toTopLevelVars } from './shared-vars.ts';
 import { formatVarRows, mergeRepeatedRows, type Row, varRows } from './vars-table.ts';
 
@@ -72,7 +72,7 @@ const loadRoleRows = async (role: string): Promise<readonly Row[]> => varRows(aw
 let sharedVars: Promise<readonly TopLevelVar[]> | undefined;
 
 function loadSharedVars(): Promise<readonly TopLevelVar[]> {
-  sharedVars ??= Promise.all(roleNames().map(loadRoleRows)).then(findSharedVars);
+  sharedVars ??= Promise.all(rolesWithPage().map(loadRoleRows)).then(findSharedVars);
   return sharedVars;
 }
 
@@ -109,7 +109,7 @@ export const generatedFiles: readonly GeneratedFile[] = [
   { path: 'docs/evidence.md', update: (page) => evidencePage(page, declaredTests(), readResults()) },
   { path: 'docs/security.md', update: (page) => replaceSection(page, 'paths', hostPathsTable) },
   { path: sharedVarsPage, update: async (page) => replaceSection(page, 'vars', await sharedVarsTable()) },
-  ...roleNames().map((role) => ({
+  ...rolesWithPage().map((role) => ({
     path: `roles/${role}/README.md`,
     update: async (page: string) => replaceSection(page, 'vars', await roleVarsSection(role)),
   })),

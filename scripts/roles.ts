@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { ZodType } from 'zod';
@@ -11,6 +11,10 @@ export const roleNames = (): readonly string[] =>
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => name)
     .toSorted();
+
+/** A role that is only a step of a built-in command has a line in roles/README.md instead of a page. */
+export const rolesWithPage = (): readonly string[] =>
+  roleNames().filter((role) => existsSync(join(rolesDir, role, 'README.md')));
 
 export const camelCase = (role: string): string =>
   role.replaceAll(/-(\w)/g, (_, letter: string) => letter.toUpperCase());

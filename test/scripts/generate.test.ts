@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { clusterVars } from '../../entries/cluster.ts';
 import { generatedFiles } from '../../scripts/generate.ts';
 import { replaceSection } from '../../scripts/markdown.ts';
-import { loadRoleSchema } from '../../scripts/roles.ts';
+import { loadRoleSchema, roleNames } from '../../scripts/roles.ts';
 import { read } from '../architecture/imports.ts';
 import { tempDir } from '../support/resource-harness.ts';
 
@@ -19,6 +19,12 @@ test('the generated pages list every current group var and the Kubespray vars', 
   expect(read('docs/migrating/kubespray.md')).toMatch(/^\| `kube_version` +\| `versions\.kubernetes` +\|/m);
   expect(read('docs/migrating/kubespray.md')).toMatch(/^\| `metallb_enabled` +\|/m);
   expect(generatedFiles.map(({ path }) => path)).toContain('roles/cni-plugins/README.md');
+});
+
+test('the list of roles names each of them', () => {
+  const list = read('roles/README.md');
+  const isListed = (role) => list.includes(`[${role}](`) || list.includes(`\`${role}\``);
+  expect(roleNames().filter((role) => !isListed(role))).toEqual([]);
 });
 
 const page = (content: string) =>

@@ -7,6 +7,7 @@ import {
   haproxyPlay,
   hostnameStep,
   isClusterHost,
+  isControlPlane,
   keepalivedStep,
   keepInstalled,
   lastWorkerPlays,
@@ -14,8 +15,9 @@ import {
   maintenanceGuard,
   networkSteps,
   roleVars,
+  usesExternalEtcd,
 } from 'konverge/cluster';
-import { backupSchedule, kubeadmLeave } from 'konverge/roles';
+import { backupSchedule, certificateSchedule, kubeadmLeave } from 'konverge/roles';
 import type { inventory } from '../hosts.ts';
 
 const flags = z.strictObject({
@@ -65,6 +67,12 @@ export const remove = (options: z.output<typeof flags>) =>
         ),
         play('Remove leaving nodes from keepalived', group('controlPlane'), [keepalivedStep(group)]),
         play('Update the backup timer', group('controlPlane'), [backupSchedule.for(vars.backupSchedule)]),
+        // They sign and approve certificates for the nodes that they list.
+        play('Update the certificate timers', group('controlPlane', 'etcd'), [
+          certificateSchedule
+            .for(vars.certificateSchedule)
+            .when((host) => isControlPlane(host) || usesExternalEtcd(host)),
+        ]),
         play('Delete removed nodes from /etc/hosts', all, [hostnameStep(vars)]),
         play(
           'Close the firewall to removed nodes',

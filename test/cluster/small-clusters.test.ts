@@ -146,6 +146,14 @@ describe('remove', () => {
     expect(order).toEqual([...expected, 'kubeadm-leave']);
   });
 
+  test("takes a removed node off the list of the serving certificates' approver", async () => {
+    const vars = 'kubeadm: { kubelet: { serverTLSBootstrap: true } }';
+    const steps = listSteps(book, await load({ controlPlane: ['a'], workers: ['v', 'w'] }, vars, ['w']));
+    expect(steps.filter(({ role }) => role === 'certificate-schedule')).toMatchObject([
+      { host: 'a', vars: { servingNodes: [{ name: 'a' }, { name: 'v' }] } },
+    ]);
+  });
+
   test('refuses the last worker if the vars keep the control plane tainted', async () => {
     const inventory = await load({ controlPlane: ['a'], workers: ['w'] }, 'kubeadm: { taintControlPlanes: true }', [
       'w',

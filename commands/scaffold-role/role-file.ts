@@ -1,15 +1,14 @@
 // Writes the index.ts of a port. It converts no task.
 
-import { join } from 'node:path';
 import type { RoleOutline } from '../../lib/ansible/steps/events.ts';
 import {
   listTaskTags,
   listYamlFiles,
   type RoleTasks,
+  readRoleFile,
   readRoleTasks,
   type TaskText,
 } from '../../lib/ansible/steps/role-tasks.ts';
-import { readTextFile } from '../../lib/core/input-file.ts';
 import { listDifferences } from './differences.ts';
 import { indent, type PortNames, toComment, toList, toLiteral } from './source-text.ts';
 
@@ -53,7 +52,7 @@ function listBodyLines(role: RoleOutline, { main, others }: RoleTasks, hasTags: 
   const varsFiles = listYamlFiles(role.path, 'vars');
   const handlers = listYamlFiles(role.path, 'handlers').flatMap((file) => [
     ...toComment(`TODO: the handlers in ${file}. Use restartOn, reloadOn or onChange.`),
-    ...toComment(trimYaml(readTextFile(join(role.path, file)).text ?? '')),
+    ...toComment(trimYaml(readRoleFile(role.path, file))),
   ]);
   const todo = (text: string, items: readonly string[]): readonly string[] =>
     items.length === 0 ? [] : toComment(`TODO: ${text} ${items.join(', ')}`);

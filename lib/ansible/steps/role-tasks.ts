@@ -6,6 +6,7 @@ import { type Document, isMap, isSeq, parseDocument } from 'yaml';
 import { readTextFile } from '../../core/input-file.ts';
 import { isPlainMap } from '../../core/objects.ts';
 import { listEntriesBelow } from '../../core/paths.ts';
+import { requireText } from '../../core/text.ts';
 
 type Tags = readonly string[];
 
@@ -60,8 +61,12 @@ export function listYamlFiles(role: string, folder: string): readonly string[] {
     .toSorted();
 }
 
+/** @throws BadInput if the file is not text */
+export const readRoleFile = (role: string, file: string): string =>
+  requireText(join(role, file), readTextFile(join(role, file)));
+
 function readTaskFile(role: string, file: string, outer: Scope): readonly TaskText[] {
-  const { text = '' } = readTextFile(join(role, file));
+  const text = readRoleFile(role, file);
   const document = parseDocument(text, { uniqueKeys: false, merge: true, logLevel: 'error' });
   const tasks = listTasks(document, document.contents, outer.tags);
   // An encrypted file has no list.

@@ -1,3 +1,5 @@
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRoleTasks } from '../../../../lib/ansible/steps/role-tasks.ts';
 import { createRepository } from '../../../support/ansible-repository.ts';
@@ -41,4 +43,10 @@ test('splits the files of a role into tasks, with the tags that Ansible gives th
   ]);
   expect(tasks.main.flatMap(({ file, text }) => (file === 'tasks/main.yml' ? text : [])).join('')).toBe(main);
   expect(tasks.others).toMatchObject([{ file: 'tasks/Debian.yml', tagLists: [[]] }]);
+});
+
+test('a task file that is not text is an error, not a file without tasks', () => {
+  const role = createRepository({ 'tasks/main.yml': '' });
+  writeFileSync(join(role, 'tasks/main.yml'), '- name: caf\xe9\n  ping:\n', 'latin1');
+  expect(() => readRoleTasks(role)).toThrow(/tasks\/main\.yml.*UTF-8/);
 });

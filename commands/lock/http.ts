@@ -31,8 +31,8 @@ export interface Response {
 const httpErrorCode = 22;
 
 /**
- * Sends a GET request with curl, which unlike Node's client supports proxies. Everything that may be secret is passed on
- * stdin. After a redirect to another host, curl sends no credentials.
+ * Sends a GET request with curl, with the same limits and retries as a host's downloads. Everything that may be secret is
+ * passed on stdin. After a redirect to another host, curl sends no credentials.
  * @throws CommandFailed if there is no complete response, or the server stays overloaded
  */
 export async function request(network: Network, url: string, options: RequestOptions = {}): Promise<Response> {

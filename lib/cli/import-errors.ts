@@ -32,7 +32,7 @@ export function explainImportError(error: unknown): Diagnostic | undefined {
   return kind === 'package'
     ? {
         message: `${displayPath(source)}: the package '${missing}' is not installed`,
-        fix: 'run npm install; the path of a file starts with ./ or ../',
+        fix: 'run npm install; the path of a file starts with ./ or ../, and an alias of tsconfig.json needs npx tsx or npx konverge',
       }
     : {
         message: `${displayPath(source)}: the imported file ${displayPath(missing)} does not exist`,

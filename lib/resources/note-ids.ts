@@ -7,7 +7,7 @@ export interface Note {
   readonly text: string;
 }
 
-/** docs/reference/note-ids.md lists the ids. */
+/** docs/reference/faults.md lists the ids. Write each as a literal or a constant, so that a test finds it. */
 export const withId = (id: string, texts: readonly string[]): readonly Note[] => texts.map((text) => ({ id, text }));
 
 /** What a probe has to say about a state. */

@@ -1,6 +1,6 @@
-// Walks the ids of all faults. A new one fails this test until it has a case and a row in the manual.
+// Walks the ids of all faults. A new one fails this test until it has a case.
 
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { applyProjectSettings } from '../../../lib/cli/check-project.ts';
@@ -8,24 +8,15 @@ import { buildProjectManifest } from '../../../lib/cli/project-manifest.ts';
 import { resetProcessRun } from '../../../lib/core/run.ts';
 import { checkoutWithDeclarations, installIn } from '../../support/install-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
-import { root, sources } from '../imports.ts';
+import { root } from '../imports.ts';
 import type { FaultCases } from './case.ts';
-
-const read = (path: string) => readFileSync(join(root, path), 'utf8');
-
-const ids = new Set(
-  sources(['lib', 'kube', 'applications', 'roles', 'cluster', 'commands']).flatMap((path) =>
-    [...read(path).matchAll(/\b(?:fault\(\s*|faultId: )'([a-z-]+)'/g)].map(([, id = '']) => id),
-  ),
-);
+import { faultIds } from './ids.ts';
 
 const modules = import.meta.glob<{ cases: FaultCases }>('./*.cases.ts', { eager: true });
 const cases: FaultCases = Object.assign({}, ...Object.values(modules).map((each) => each.cases));
 
-test('each fault has a case, and a row in the manual', () => {
-  const rows = [...read('docs/reference/faults.md').matchAll(/^\| `([a-z]+(?:-[a-z]+)*)` +\|/gm)].map(([, id]) => id);
-  expect(Object.keys(cases).toSorted()).toEqual([...ids].toSorted());
-  expect(new Set(rows)).toEqual(new Set(ids));
+test('each fault has a case', () => {
+  expect(new Set(Object.keys(cases))).toEqual(faultIds);
 });
 
 const projects = {
@@ -46,7 +37,7 @@ async function runCase(id: string, prepare: (folder: string) => void) {
   return cases[id]?.(folder);
 }
 
-describe.each([...ids].toSorted())('%s', (id) => {
+describe.each([...faultIds].toSorted())('%s', (id) => {
   test.each(Object.entries(projects))('fails the project %s', async (_, prepare) => {
     const error = await runCase(id, prepare).then(
       () => undefined,

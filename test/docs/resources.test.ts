@@ -37,9 +37,11 @@ it('the resource reference describes every exported resource and helper, and no 
 
 it('the cheat sheet names every resource and probe', () => {
   const page = read('docs/cheat-sheet.md');
-  const forAuthorsOfResources = ['removal', 'noConflictingPackages'];
-  const names = exported.map((name) => name.replace(/^((?:postgres|mysql)\w+)Absent$/, '$1'));
-  expect(names.filter((name) => !page.includes(`\`${name}\``))).toEqual(forAuthorsOfResources);
+  const applications = Object.values(import.meta.glob<object>('../../applications/*/index.ts', { eager: true }));
+  const names = new Set([...exported, ...applications.flatMap(Object.keys)]);
+  expect(names).toContain('mariadb');
+  // `removal` is a script for the authors of resources.
+  expect([...names].filter((name) => !page.includes(`\`${name}\``))).toEqual(['removal']);
 });
 
 const declaration =

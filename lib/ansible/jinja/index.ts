@@ -1,3 +1,6 @@
+// No library fits: minijinja-js, nunjucks and @huggingface/jinja print values differently from Python. The first has no public
+// parser, the second misparses `2 * 3 // 2` and slices, and the parser of the third lacks line numbers, `include` and `raw`.
+
 import { composedSecret, isSecret, secret } from '../../core/secret.ts';
 import type { Rules } from '../version.ts';
 import { JinjaText, type LookUp } from './data.ts';

@@ -62,7 +62,7 @@ function warnOfHistory(updates: readonly RekeyedFile[], context: SecretsContext)
   else if (removals.includes('unknown')) context.log(`If you have removed a recipient, it ${risk}.`);
 }
 
-/** Before 0.20, only the list at the top applied, so a list in a subfolder may be a forgotten one. @throws BadInput */
+/** A list in a subfolder may be a forgotten one, whose keys must not gain access unasked. @throws BadInput */
 function refuseReadersOfSubfolders(updates: readonly RekeyedFile[], { root, program }: SecretsContext): void {
   const withAdditions = updates.filter(({ added }) => added.length > 0);
   const problems: string[] = [];

@@ -33,7 +33,7 @@ export const haproxy = defineRole({
         backup: true,
       }),
     );
-    // `stayUpSeconds` also repeats a reload that an earlier release has left unverified.
+    // `stayUpSeconds` also repeats a reload that an earlier run has left unverified.
     const running = service(unitName, { enabled: true, running: true, reloadOn: [config], stayUpSeconds: 1 });
 
     await ensure(

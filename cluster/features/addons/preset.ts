@@ -74,7 +74,7 @@ export interface Preset<V = AddonVars> {
 export interface AddonPreset extends Preset {
   /** The fields that it adds to the settings of an add-on. */
   readonly options?: ZodObject;
-  /** An entry that has only `objects` is the operator's add-on, as it was before this preset existed. */
+  /** An entry that has only `objects` is the operator's own add-on of that name, and does not select this preset. */
   readonly yieldsToObjects?: true;
   /** An earlier stage, if another component needs it. */
   readonly stage?: (vars: AddonVars) => AddonStage | undefined;

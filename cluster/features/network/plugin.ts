@@ -115,7 +115,7 @@ function isFile(path: string): boolean {
 
 /**
  * Returns the directory in which the path of a plugin's chart or manifest starts: that of the inventory file, as for
- * add-ons. Earlier releases used only the working directory, so a file or chart that exists there is still preferred.
+ * add-ons. A file or chart that exists in the working directory takes precedence (docs/network-plugins.md).
  */
 export const findBaseFolder = (vars: LoadedVars, path: string): string =>
   isFile(path) || isFile(join(path, 'Chart.yaml')) ? '.' : getInventoryFolder(vars);

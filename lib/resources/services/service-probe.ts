@@ -238,7 +238,7 @@ function parseBootState(value: (key: string) => string): Pick<ServiceState, 'fil
   return { file, generatedFrom: isWanted ? source || 'a generator' : undefined, ...(isWanted && { isWanted }) };
 }
 
-/** Returns the second line of a start record. Earlier releases read only the first. */
+/** Returns the second line of a start record. */
 export const formatLoaded = (loaded: StartRecord['loaded']): string =>
   [...loaded].map(([key, { digest, changedAt }]) => `${key}:${digest}:${changedAt}`).join(' ');
 

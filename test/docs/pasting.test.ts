@@ -27,7 +27,7 @@ function findProblem(line: string): string | undefined {
 }
 
 const lines = pages()
-  .filter((page) => /^(README\.md|UPGRADING\.md|docs\/|roles\/|starter\/)/.test(page))
+  .filter((page) => /^(README\.md|CHANGELOG\.md|docs\/|roles\/|starter\/)/.test(page))
   .flatMap((page) => shellLinesIn(textOf(page)).map((line) => ({ page, line, problem: findProblem(line) })));
 
 it('the commands of the README and the manual can be pasted into bash and zsh', () => {

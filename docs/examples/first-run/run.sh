@@ -42,7 +42,7 @@ site() {
   node "$package/dist/program.js" site "$@"
 }
 
-[ "$(uname)" = Linux ] || fail 'this example manages the machine that it runs on, which must be Linux' 'follow "Without a server" in README.md, which uses a container as the host'
+[ "$(uname)" = Linux ] || fail 'this example manages the machine that it runs on, which must be Linux' 'follow "Try konverge without a server" in docs/reference/ssh.md, which uses a container as the host'
 [ -f "$package/dist/program.js" ] || fail 'konverge is not built' "run npm ci in $package"
 [ "$(id -u)" != 0 ] || drop_root "$@"
 

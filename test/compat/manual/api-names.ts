@@ -11,7 +11,12 @@ export interface ApiName {
 
 /** Lists the exports of a release that its API reference shows, in the section of their entry point. */
 export function listApiNames(release: string): readonly ApiName[] {
-  const sections = readFileSync(join(release, 'docs/reference/api.md'), 'utf8').split('\n## ').slice(1);
+  const sections = readFileSync(join(release, 'docs/reference/api.md'), 'utf8')
+    .split('\n## ')
+    .slice(1)
+    .filter((section) => !section.startsWith('konverge/playbooks/'))
+    // These types may change in any release.
+    .map((section) => section.replace(/^For declaration files:[^.]*\./m, ''));
 
   return withCompiler(release, (checker, exportsOf) =>
     sections.flatMap((section) => {

@@ -17,12 +17,10 @@ import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts
 import type { Host } from '../inventory/types.ts';
 import { type DecidedVars, withDecidedVars } from '../play/decided-vars.ts';
 import type { Guard, GuardContext } from '../play/guard.ts';
-import { showsDrift } from '../report/drift.ts';
+import { driftNoteIds, failsDriftCheck } from '../report/drift.ts';
 import type { Recap, RunEvent, Stop, Undeclared } from '../report/events.ts';
 import { formatHostList } from '../report/host-names.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
-import { unreadableNoteId } from '../resources/records/store.ts';
-import { failedJobNoteId } from '../resources/schedule/job.ts';
 import { quote } from '../script/sh.ts';
 import { applyPlan } from '../state/apply-plan.ts';
 import { createJournalRecorder, formatHostProgress, type JournalRecorder } from '../state/journal-recorder.ts';
@@ -84,7 +82,7 @@ export async function runPlaybook(prepared: PreparedRun): Promise<number> {
   const events: RunEvent[] = [];
   const emit = createEmitter((event) => {
     for (const observer of [counts, progress?.journal, progress?.work, progress?.retry, waits]) observer?.show(event);
-    if (flags.out !== undefined || isDrift(event)) events.push(event);
+    if (flags.out !== undefined || failsDriftCheck(event)) events.push(event);
     view.show(event);
   }, listDriftNoteIds(prepared));
   const waits: WaitReporter = createWaitReporter(emit);
@@ -342,16 +340,10 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
   };
 }
 
-/** With an unreadable record, the run cannot tell what is left on the host. A failed job must not fail the run that repairs it. */
-const driftNoteIds: readonly string[] = [unreadableNoteId, failedJobNoteId];
-
 const listDriftNoteIds = ({ hooks }: PreparedRun): readonly string[] => [
   ...driftNoteIds,
   ...(hooks.driftNoteIds ?? []),
 ];
-
-const isDrift = (event: RunEvent): boolean =>
-  event.type === 'resource' ? showsDrift(event) : event.type === 'note' && driftNoteIds.includes(event.id ?? '');
 
 function computeExitCode(
   recap: readonly Recap[],
@@ -362,6 +354,6 @@ function computeExitCode(
   if (wasInterrupted) return 130;
   if (recap.some((host) => host.unreachable)) return 4;
   if (recap.some((host) => host.failed > 0)) return 2;
-  const hasDrift = undeclared.length > 0 || events.some(isDrift);
+  const hasDrift = undeclared.length > 0 || events.some(failsDriftCheck);
   return flags.check && flags.exitCode && hasDrift ? 5 : 0;
 }

@@ -1,5 +1,7 @@
 import type { Change } from '../resources/contract.ts';
-import { type EventOfType, isChange } from './events.ts';
+import { unreadableNoteId } from '../resources/records/store.ts';
+import { failedJobNoteId } from '../resources/schedule/job.ts';
+import { type EventOfType, isChange, type RunEvent } from './events.ts';
 
 /** Plans and JSON events identify a mark only by its text. */
 export const isPackageMark = ({ path }: Change): boolean => /^mark \S+ as manually installed$/.test(path);
@@ -8,3 +10,10 @@ export const isPackageMark = ({ path }: Change): boolean => /^mark \S+ as manual
 export function showsDrift({ status, changes }: Pick<EventOfType<'resource'>, 'status' | 'changes'>): boolean {
   return isChange({ status }) && (changes.length === 0 || !changes.every(isPackageMark));
 }
+
+/** With an unreadable record, the run cannot tell what is left on the host. A failed job must not fail the run that repairs it. */
+export const driftNoteIds: readonly string[] = [unreadableNoteId, failedJobNoteId];
+
+/** Whether the event fails `--check --exit-code`. */
+export const failsDriftCheck = (event: RunEvent): boolean =>
+  event.type === 'resource' ? showsDrift(event) : event.type === 'note' && driftNoteIds.includes(event.id ?? '');

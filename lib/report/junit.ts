@@ -1,6 +1,6 @@
 import { isUnreachable, type KonvergeError } from '../core/errors.ts';
 import { formatChanges, listNamedChanges } from './changes.ts';
-import { showsDrift } from './drift.ts';
+import { failsDriftCheck } from './drift.ts';
 import { escapeMarkup } from './escape.ts';
 import { type EventOfType, isChange, type ReportDocument, type StoppedRun, type Undeclared } from './events.ts';
 import { formatFailure, formatFailureLine } from './failure.ts';
@@ -34,7 +34,7 @@ interface Suite {
  * Builds JUnit XML (the schema of Jenkins' xunit plugin) with a suite per host and a case per resource. A change or a
  * rescued failure is a passed case with output. An unreachable host is an `<error>`; any other problem is a
  * `<failure>`. Work that was not done is a skipped case, and notes are the output of their suite. With
- * `failsOnDrift`, a change that a dry run finds is a `<failure>` too.
+ * `failsOnDrift`, the drift that a dry run finds is a `<failure>` too.
  */
 export function createJunitDocument(startedAt = new Date(), failsOnDrift = false): ReportDocument {
   const suites = new Map<string, Suite>();
@@ -49,11 +49,9 @@ export function createJunitDocument(startedAt = new Date(), failsOnDrift = false
       ms = event.at;
       if (event.type === 'run-start') ({ playbook: name, check } = event);
       if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
-      if (event.type === 'resource')
-        getCases(event.host).push({
-          ...toTestCase(event),
-          isDrift: failsOnDrift && event.status === 'would-change' && showsDrift(event),
-        });
+      const isDrift = failsOnDrift && check && failsDriftCheck(event);
+      if (event.type === 'resource') getCases(event.host).push({ ...toTestCase(event), isDrift });
+      if (event.type === 'note' && isDrift) getCases(event.host).push(toDriftCase(event));
       if (event.type === 'rescued') recordRescue(getCases(event.host), event);
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
       if (event.type === 'note')
@@ -85,6 +83,10 @@ function toTestCase(event: EventOfType<'resource'>): TestCase {
   const { role, id, ms, status, changes } = event;
   const output = isChange({ status }) ? `${status}: ${formatChanges(listNamedChanges({ id, changes }))}` : undefined;
   return { name: displayTitle(event), role, ms, failed: status === 'failed', output };
+}
+
+function toDriftCase({ id, role, text }: EventOfType<'note'>): TestCase {
+  return { name: id ?? role, role, ms: 0, failed: false, output: text, isDrift: true };
 }
 
 /** Lets the failed resource's case pass, or adds a case if the call failed outside a resource. */

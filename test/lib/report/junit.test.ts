@@ -89,8 +89,22 @@ test('escapeMarkup strips control codes and escapes markup', () => {
   expect(escapeMarkup('a\u001b[31m<b>\u001b[0m')).toBe('a&lt;b&gt;');
 });
 
+const dryRunStart = { ...sampleRun()[0], hosts: ['web1'], check: true };
+
+test.each([
+  ['timer-failed', 1],
+  ['record-unreadable', 1],
+  ['reboot-required', 0],
+])('the note %s is %i failures of a drift check, like its exit code', (id, failures) => {
+  const document = createJunitDocument(new Date(), true);
+  document.show(dryRunStart);
+  document.show({ type: 'note', host: 'web1', role: 'app', id, text: 'text', at: 1 });
+  expect(document.text()).toContain(`failures="${failures}"`);
+});
+
 test.each([true, false])('a pending change fails its case only in a drift check (%s)', (failsOnDrift) => {
   const document = createJunitDocument(new Date(), failsOnDrift);
+  document.show(dryRunStart);
   for (const status of ['ok', 'would-change'] as const) document.show(resourceEvent('web1', { status }));
   expect(document.text()).toContain(`tests="2" failures="${Number(failsOnDrift)}"`);
   expect(document.text().includes('<failure type="Drift"')).toBe(failsOnDrift);

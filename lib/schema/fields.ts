@@ -214,11 +214,3 @@ export const timezone = text(
     return suggestion === undefined ? 'choose one from `timedatectl list-timezones`' : `write ${suggestion}`;
   },
 );
-
-/** A setting that has been replaced. Any value is rejected with a pointer to the replacement. */
-export const movedTo = (instead: string) =>
-  z
-    .unknown()
-    .optional()
-    .refine((value) => value === undefined, { error: 'has been replaced', params: { fix: `write ${instead}` } })
-    .describe(`removed: write ${instead}`);

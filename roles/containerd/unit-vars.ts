@@ -33,11 +33,12 @@ export const unitShape = {
     .pattern(/^\w+(?:-\w+)*\.slice$/, 'is not the name of a systemd slice', 'kube.slice')
     .optional()
     .describe("slice of containerd, which systemd creates at each boot; the kubelet's kubeReservedCgroup can name it"),
-  /** By default, a drop-in orders containerd before the kubelet and after D-Bus. `true` writes that into the unit itself. */
   startsBeforeKubelet: z
     .boolean()
     .optional()
-    .describe('false does not order containerd before the kubelet and after D-Bus; true is no longer needed'),
+    .describe(
+      'by default, a drop-in orders containerd before the kubelet and after D-Bus; true writes that into the unit',
+    ),
   /** Every user of the host can read these variables. */
   environment: z
     .record(

@@ -11,7 +11,7 @@ import {
   toDetails,
 } from '../core/faults.ts';
 import { groupBy, omitUndefined } from '../core/objects.ts';
-import { currentRun } from '../core/run.ts';
+import { currentRun, runState } from '../core/run.ts';
 import { withNoteId } from '../core/warning.ts';
 import type { CommandResult } from '../resources/contract.ts';
 import { getFinalChecks, type PendingCheck, setFinalCheck } from '../resources/final-checks.ts';
@@ -26,6 +26,12 @@ export interface CheckedRun extends RunState {
 
 /** The last step may have shut a host down, and the run must not wait for it. */
 const limitMs = 10_000;
+
+/** By host, the roles whose final checks have failed it. */
+const getFailedRoles = runState(() => new Map<string, Set<string | undefined>>());
+
+export const hasFailedFinalCheck = (host: string, role: string): boolean =>
+  getFailedRoles().get(host)?.has(role) === true;
 
 /** Whether the role may still fail its host at the end of the run. */
 export function hasOpenFault(host: string, role: string): boolean {
@@ -48,6 +54,10 @@ export async function runFinalChecks(
   const found = await Promise.all(
     hosts.filter((host) => !run.failedHosts.has(host)).map((host) => checkHost(run, host, takeChecks(host, isDue))),
   );
+  for (const { scope } of found.flat())
+    getFailedRoles()
+      .getOrInsertComputed(scope.host ?? '', () => new Set())
+      .add(scope.role);
   failHosts(run, found.flat());
 }
 

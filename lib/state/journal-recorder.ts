@@ -3,7 +3,7 @@ import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { currentRun } from '../core/run.ts';
 import { formatVersions } from '../core/stored-format.ts';
-import { hasOpenFault } from '../engine/final-checks.ts';
+import { hasFailedFinalCheck, hasOpenFault } from '../engine/final-checks.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
@@ -38,6 +38,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   const isSkipped = ({ play, role }: CompletedRole): boolean => skipped.has(JSON.stringify([play, role]));
   /** The roles that have ended with a fault that may still fail their host. `--resume` must then repeat them. */
   let unconfirmed: readonly CompletedRole[] = [];
+  /** The other roles that have ended, by host. A final check may still find a fault, such as a service that has crashed. */
+  const recorded = new Map<string, CompletedRole[]>();
   let journal: Journal | undefined;
   const tryWrite = (write: () => void): void => {
     try {
@@ -54,7 +56,9 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
       if (event.type === 'host-failed') {
-        pendingRoles.get(event.host)?.unshift(...unconfirmed.filter(({ host }) => host === event.host));
+        const failed = recorded.get(event.host)?.filter(({ host, role }) => hasFailedFinalCheck(host, role)) ?? [];
+        for (const each of failed) tryWrite(() => journal?.withdraw(each));
+        pendingRoles.get(event.host)?.unshift(...failed, ...unconfirmed.filter(({ host }) => host === event.host));
         unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);
       }
       if (event.type !== 'role-end') return;
@@ -64,7 +68,10 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       const [completed] = index < 0 ? [] : pending.splice(index, 1);
       if (completed === undefined) return;
       if (hasOpenFault(event.host, event.role)) unconfirmed = [...unconfirmed, completed];
-      else tryWrite(() => journal?.add(completed));
+      else {
+        recorded.getOrInsertComputed(event.host, () => []).push(completed);
+        tryWrite(() => journal?.add(completed));
+      }
     },
     markSkipped: (play, role) => skipped.add(JSON.stringify([play, role])),
     progress: () =>

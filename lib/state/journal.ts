@@ -34,12 +34,17 @@ const roleSchema = z.object({
 const lineSchema = z.discriminatedUnion('type', [
   headerSchema,
   roleSchema,
+  // Withdraws the line of a role whose change has failed a check at the end of the run.
+  roleSchema.extend({ type: z.literal('failed') }),
   z.object({ type: z.literal('end'), at: z.string() }),
 ]);
 
 export type JournalHeader = z.infer<typeof headerSchema>;
 /** A role that has completed on a host. */
 export type CompletedRole = Omit<z.infer<typeof roleSchema>, 'type'>;
+
+export const isSameStep = (a: CompletedRole, b: CompletedRole): boolean =>
+  a.host === b.host && a.play === b.play && a.role === b.role && a.nth === b.nth;
 
 export interface PastRun extends JournalHeader {
   readonly done: readonly CompletedRole[];
@@ -49,6 +54,7 @@ export interface PastRun extends JournalHeader {
 
 export interface Journal {
   add(done: CompletedRole): void;
+  withdraw(done: CompletedRole): void;
   end(): void;
 }
 
@@ -75,6 +81,7 @@ export function createJournal(
   for (const old of listJournals(directory).slice(0, -maxJournals)) rmSync(join(directory, old), { force: true });
   return {
     add: (done) => add({ type: 'role', ...done }),
+    withdraw: (done) => add({ type: 'failed', ...done }),
     end: () => add({ type: 'end', at: new Date().toISOString() }),
   };
 }
@@ -109,7 +116,10 @@ function parseRun(text: string): PastRun | undefined {
   });
   const [header] = lines;
   if (header?.type !== 'run') return undefined;
-  const done = lines.flatMap((line) => (line.type === 'role' ? [line] : []));
+  const failed = lines.filter((line) => line.type === 'failed');
+  const done = lines
+    .filter((line) => line.type === 'role')
+    .filter((line) => !failed.some((each) => isSameStep(each, line)));
   return { ...header, done, completed: lines.find((line) => line.type === 'end')?.at };
 }
 

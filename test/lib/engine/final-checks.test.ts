@@ -11,6 +11,7 @@ import {
   type Ensurable,
   type Fault,
   groupVars,
+  locally,
   play,
   playbook,
   type Resource,
@@ -19,6 +20,7 @@ import {
   z,
 } from '../../../lib/index.ts';
 import { refuseFault } from '../../../lib/internal.ts';
+import { setFinalCheck } from '../../../lib/resources/final-checks.ts';
 import { localProject } from '../../support/local-project.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
@@ -141,6 +143,34 @@ test('--resume continues a run whose only failure was at its end', async () => {
   const { runBook, repaired } = await createProject();
   const book = bookOf(setting(repaired));
   expect((await runBook(book)).code).toBe(2);
+  writeFileSync(repaired, '');
+  expect((await runBook(book, '--resume')).code).toBe(0);
+});
+
+test('--resume repeats the role whose change has turned out not to work, as a service that has crashed', async () => {
+  const { runBook, repaired, other } = await createProject(['web1', 'web2']);
+  const started: string[] = [];
+  const starting = (name: string, fault: readonly Fault[]) =>
+    tasks(name, ({ ensure, host }) =>
+      ensure(
+        locally(name, async () => {
+          started.push(`${host.name} ${name}`);
+          const judge = (output: Buffer) => (output.length > 0 || host.name !== 'web1' ? [] : fault);
+          setFinalCheck(host.name, name, { script: setting(repaired).probe.script, judge });
+        }),
+      ),
+    );
+  const failing = command('flaky', { unless: sh`test -e ${other}`, run: sh`false` });
+  const flaky = tasks('flaky', ({ ensure, host }) => ensure(host.name === 'web2' && failing));
+  const roles = [starting('first', [ignored]), starting('healthy', []), starting('second', [ignored]), flaky];
+  const book = playbook('site', ({ all }) => [play('Test', all, roles)]);
+
+  expect((await runBook(book)).failures).toHaveLength(2);
+  writeFileSync(other, '');
+  started.length = 0;
+  expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
+  expect(started).toEqual(['web1 first', 'web1 second']);
+
   writeFileSync(repaired, '');
   expect((await runBook(book, '--resume')).code).toBe(0);
 });

@@ -250,7 +250,7 @@ function createHandle(run: RunState, target: ConnectedHost, execution: RoleExecu
           try {
             assertNoConflicts(resources);
             checkHandlers(host, resources, caller);
-            checkOnceScripts(onceScripts, resources, caller);
+            checkOnceScripts(onceScripts, resources, caller, execution.probes);
             run.packages?.record(target, role, resources);
             return await ensureInOrder(call, resources);
           } catch (thrown) {

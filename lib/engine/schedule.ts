@@ -17,6 +17,7 @@ import type { Emit } from './emit.ts';
 import { runFinalChecks } from './final-checks.ts';
 import { holdNotes } from './held-notes.ts';
 import type { ConnectedHost } from './host-pool.ts';
+import { forgetOnceScripts } from './once-scripts.ts';
 import { finishPostponedChanges } from './postponed/finish.ts';
 import { type PlayPosition, prefetch } from './prefetch/prefetch.ts';
 import { cachedProbes, type ProbeSource } from './prefetch/probe-cache.ts';
@@ -364,14 +365,15 @@ async function tryRoleFromCache(run: RunState, connected: ConnectedHost, step: H
   if (prefetched === undefined || probeCache.isWritten(connected.host.name)) return false;
   const buffered: Parameters<Emit>[0][] = [];
   const emit: Emit = (event) => void buffered.push(event);
-  const isComplete = await new Promise<boolean>((resolve) => {
-    const probes = cachedProbes(probeCache, prefetched.generation, () => resolve(false));
-    runRole({ ...run, emit }, connected, step, probes).then(
-      () => resolve(true),
-      () => resolve(false),
-    );
-  });
+  const { promise: ended, resolve } = Promise.withResolvers<boolean>();
+  const probes = cachedProbes(probeCache, prefetched.generation, () => resolve(false));
+  runRole({ ...run, emit }, connected, step, probes).then(
+    () => resolve(true),
+    () => resolve(false),
+  );
 
+  const isComplete = await ended;
+  if (!isComplete) forgetOnceScripts(probes);
   for (const event of buffered) {
     if (isComplete) run.emit(event);
     else if (event.type === 'resource' && event.status === 'would-change') forgetPrediction(run.history, event);

@@ -275,7 +275,7 @@ function splitForBatch(update: ServiceUpdate): SplitCommand {
   const watch = lines(
     defineFail(unit),
     sh`rejection=`,
-    isTimer ? stabilityCheck(unit, false) : sh`restarts=$(property NRestarts)`,
+    isTimer ? stabilityCheck(unit, false) : failIfCrashed,
     sh`first_restarts=\${restarts:+0}`,
     printStart,
   );
@@ -289,6 +289,10 @@ function splitForBatch(update: ServiceUpdate): SplitCommand {
     group: plan.running === true || isUp(state) ? startGroup : reloadGroup,
   };
 }
+
+/** Sets `$restarts`, like `stabilityCheck`. */
+const failIfCrashed = sh`[ "$(property ActiveState)" != failed ] || fail 'has crashed since its start'
+restarts=$(property NRestarts)`;
 
 const printStart = sh`[ "$rejection" = exited ] ||
   echo "restarts $first_restarts\${first_restarts:+ $(property SubState) $(property WatchdogUSec)}" >&3`;

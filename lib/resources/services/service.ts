@@ -156,7 +156,7 @@ function planService(
   // An inactive unit reads the current files whenever it starts.
   const isLoaded = isUp(state) && desired.running !== false;
   const pending = isLoaded ? findPendingAction(all, view) : undefined;
-  const running = planRunning(state, desired);
+  const running = planRunning(state, desired, view.isApplied);
   const dependencies = all.flatMap(({ items }) => items);
   const isUnvalidated =
     savedPaths.some((path) => state.modified.has(backupDir(path))) ||
@@ -241,10 +241,16 @@ function planEnabled(state: ServiceState, { enabled }: ServiceOptions): boolean 
   return isUpToDate ? undefined : enabled;
 }
 
-function planRunning(state: ServiceState, { running: desired = 'any' }: ServiceOptions): boolean | undefined {
+function planRunning(
+  state: ServiceState,
+  { running: desired = 'any' }: ServiceOptions,
+  isApplied = false,
+): boolean | undefined {
   if (desired === 'any') return undefined;
   const isDown = state.active === 'inactive' || state.active === 'failed';
-  return (desired ? isUp(state) || state.isBetweenRuns === true : isDown) ? undefined : desired;
+  // A batch probes a service long after its start. If it has crashed since, the final check sees whether it recovers.
+  const isRestarting = state.isBetweenRuns === true || (isApplied && state.active === 'activating');
+  return (desired ? isUp(state) || isRestarting : isDown) ? undefined : desired;
 }
 
 /**

@@ -136,6 +136,35 @@ test('a service that crashes fails the host before its neighbor is written or st
   ]);
 });
 
+/** Its service crashes once the batch has gone on to start the next one. */
+function crashingBeforeOthers(restart: string): readonly AnyResource[] {
+  const settings = (command: string) => ({ content: `[Service]\nRestartSec=1h\n${command}\n` });
+  return [
+    unit(
+      'a.service',
+      settings(`Restart=${restart}\nExecStart=/bin/sh -c 'until [ -e /run/b ]; do sleep 0.1; done; exit 1'`),
+    ),
+    unit('b.service', settings('ExecStartPre=/bin/touch /run/b\nExecStart=/bin/sleep 1000')),
+    service('a', { running: true }),
+    service('b', { running: true }),
+  ];
+}
+
+test('a service that awaits its restart at the end of its batch is left to the final check', async () => {
+  const { observe, inBatches } = await openHost();
+  const { log } = await observe(inBatches(), crashingBeforeOthers('always'));
+  expect(log).toMatchObject(Array.from({ length: 4 }, () => ({ status: 'changed' })));
+  expect([...getFinalChecks().values()].flatMap((checks) => [...checks.keys()])).toContain(
+    '/var/lib/konverge/units/a.service',
+  );
+});
+
+test('a service that has failed by the end of its batch is reported as crashed', async () => {
+  const { observe, inBatches } = await openHost();
+  const { log } = await observe(inBatches(), crashingBeforeOthers('no'));
+  expect(log.at(-1)).toMatchObject({ code: 'CommandFailed', message: 'a has crashed since its start' });
+});
+
 test('a unit with an invalid value gets its own warning', async () => {
   const { observe, inBatches } = await openHost();
   const invalid = unit('b.service', { content: '[Service]\nExecStart=/bin/true\nRestart=sometimes\n' });

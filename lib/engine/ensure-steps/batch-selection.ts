@@ -4,7 +4,8 @@ import type { SequenceStep } from '../../connection/session.ts';
 import { asKonvergeError } from '../../core/errors.ts';
 import { type BatchedWrite, batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, RunProgress } from '../../resources/contract.ts';
-import { areDifferentValues } from '../../resources/files/contradictions.ts';
+import { claimsOf } from '../../resources/files/claims.ts';
+import { areDifferentValues, compareClaims } from '../../resources/files/contradictions.ts';
 import { touchStamp, triggersOf } from '../../resources/handlers/watch.ts';
 import { lines, type Script, sh } from '../../script/sh.ts';
 import { refusalOf } from '../fault-scope.ts';
@@ -126,8 +127,11 @@ function mayBeRefused(
   { resource, state }: Item,
   passed: readonly Item[],
 ): boolean {
-  const contradictsPassed = Object.entries(resource.manages ?? {}).some(([setting, value]) =>
-    passed.some((other) => areDifferentValues(other.resource.manages?.[setting], value)),
+  const settings = Object.entries(resource.manages ?? {});
+  const contradictsPassed = resourcesOf(passed).some(
+    (other) =>
+      settings.some(([setting, value]) => areDifferentValues(other.manages?.[setting], value)) ||
+      compareClaims(claimsOf(other), claimsOf(resource)) === 'contradictory',
   );
   return contradictsPassed || findConflict(call, resource, resource.diff(state, prior)) !== undefined;
 }

@@ -3,6 +3,7 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { Session } from '../../../lib/connection/index.ts';
 import { connectionLost, interrupted, refused } from '../../../lib/core/errors.ts';
+import { createConflictTracker } from '../../../lib/engine/conflicts.ts';
 import type { EnsureContext } from '../../../lib/engine/ensure.ts';
 import {
   type AnyResource,
@@ -180,7 +181,7 @@ test('directories, files, links, removals and the edits of one file share a roun
     of('symlink', 'b'),
     of('block', 'old', { content: '' }),
     of('absent', 'real/old'),
-    of('ini', 'old'),
+    of('ini', 'old', { content: 'one' }),
     of('json', 'c'),
     { ...plain('same'), mode: 0o600 },
   ];
@@ -191,6 +192,20 @@ test('directories, files, links, removals and the edits of one file share a roun
   );
   expect(log).toMatchObject(changedEvents(entries.length));
   expect(local.trips - before).toBe(2);
+});
+
+test.each<[string, Entry]>([
+  ['a line', of('line', 'same')],
+  ['another mode', { ...plain('same'), mode: 0o600 }],
+])('a batch ends before %s that would undo an up-to-date file in it', async (_name, contradiction) => {
+  const dir = await tempDir();
+  await prepare(dir);
+  const resources = [plain('a'), plain('same'), contradiction, plain('c')].flatMap((each) => declare(dir, each));
+  const conflicts = createConflictTracker([], 'app', () => {}, { subscribe: () => {} });
+
+  expect((await ensure(local, resources, { conflicts })).at(-1).message).toContain('[conflict]');
+  const [found] = await local.run([sh`cd ${dir}; cat same; stat -c ' %a' same; ls a c`]);
+  expect(found?.stdout.toString()).toBe('one 644\na\n');
 });
 
 test('an edit with the mask of a secret is not written in a batch', async () => {

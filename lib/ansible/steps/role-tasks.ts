@@ -52,11 +52,11 @@ export const listTaskTags = ({ main, others }: RoleTasks): Tags => [
   ...new Set([...main, ...others].flatMap(({ tagLists }) => tagLists.flat())),
 ];
 
-/** Lists the files below a folder of the role that Ansible can read as YAML, as paths in the role. */
+/** Lists the files below a folder of the role that Ansible can read as YAML, as paths in the role. Hidden ones are not the author's. */
 export function listYamlFiles(role: string, folder: string): readonly string[] {
   if (!existsSync(join(role, folder))) return [];
   return listEntriesBelow(join(role, folder))
-    .filter((entry) => !entry.isDirectory() && /^main$|\.(?:ya?ml|json)$/.test(entry.name))
+    .filter((entry) => !entry.isDirectory() && /^main$|^[^.].*\.(?:ya?ml|json)$/.test(entry.name))
     .map((entry) => relative(role, join(entry.parentPath, entry.name)))
     .toSorted();
 }

@@ -1,4 +1,4 @@
-import { writeFileSync } from 'node:fs';
+import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readRoleTasks } from '../../../../lib/ansible/steps/role-tasks.ts';
@@ -49,4 +49,10 @@ test('a task file that is not text is an error, not a file without tasks', () =>
   const role = createRepository({ 'tasks/main.yml': '' });
   writeFileSync(join(role, 'tasks/main.yml'), '- name: caf\xe9\n  ping:\n', 'latin1');
   expect(() => readRoleTasks(role)).toThrow(/tasks\/main\.yml.*UTF-8/);
+});
+
+test("the hidden files of macOS and of an editor are not among a role's tasks", () => {
+  const role = createRepository({ 'tasks/main.yml': '- ping:\n', 'tasks/._main.yml': '\0\x05\x16\x07' });
+  symlinkSync('ada@laptop.4711', join(role, 'tasks/.#main.yml'));
+  expect(readRoleTasks(role)).toMatchObject({ main: [{ file: 'tasks/main.yml' }], others: [] });
 });

@@ -10,12 +10,21 @@ import { hasValue, isDerived, toLiteral, type Variable } from './variables.ts';
 const isInForce = (setting: Setting, { variables, parsed }: Observation): boolean =>
   hasValue(setting, variables, parsed.get(setting.name));
 
+/**
+ * The server reports no option for some variables that have one, such as `character_set_server`. Its program lists those,
+ * but also read-only variables that it rejects as options.
+ */
+const changesNoStart = ({ name }: Setting, { isReadOnly }: Variable, { atStart, parsed }: Observation): boolean =>
+  (!isReadOnly || name === 'log_bin') && parsed.has(name) && atStart.get(name) === parsed.get(name);
+
 /** Only a start shows what a removed setting falls back to. */
 export function needsRestart(settings: readonly Setting[], seen: Observation): boolean {
   const isRemoved = (line: string): boolean => !settings.some(({ name }) => name === nameOf(line));
   const canChangeNow = (setting: Setting): boolean => {
     const variable = seen.variables.get(setting.name);
-    return variable?.isOption === true && (variable.isDynamic || isInForce(setting, seen));
+    if (variable === undefined) return false;
+    if (variable.isDynamic) return true;
+    return isInForce(setting, seen) && (variable.isOption || changesNoStart(setting, variable, seen));
   };
   return seen.lines.some(isRemoved) || settings.some((each) => !seen.lines.includes(each.line) && !canChangeNow(each));
 }

@@ -7,8 +7,9 @@ import type { Setting } from './settings.ts';
 export interface Variable {
   readonly type: string;
   readonly value: string;
-  /** Whether an option file can set it under this name. */
+  /** Whether the server reports an option of this name. */
   readonly isOption: boolean;
+  readonly isReadOnly: boolean;
   /** Whether `SET GLOBAL` has the effect of the option. */
   readonly isDynamic: boolean;
   /** Such as `CONFIG`, `COMMAND-LINE` or `SQL`. */
@@ -36,9 +37,10 @@ export function parseVariables(server: Server): Variables {
     .rows('variables')
     .map(([name = '', type = '', hex, option, readOnly, origin = '', block = '']) => {
       const isOption = option === '1';
-      const isDynamic = isOption && readOnly === 'NO' && name !== bufferPool;
+      const isReadOnly = readOnly !== 'NO';
+      const isDynamic = isOption && !isReadOnly && name !== bufferPool;
       const blockSize = /^[1-9]\d*$/.test(block) ? BigInt(block) : 1n;
-      return [name, { type, value: fromHex(hex), isOption, isDynamic, origin, blockSize }] as const;
+      return [name, { type, value: fromHex(hex), isOption, isReadOnly, isDynamic, origin, blockSize }] as const;
     });
   return new Map(entries);
 }

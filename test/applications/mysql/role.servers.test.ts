@@ -57,6 +57,22 @@ test('puts settings in force, and restarts only for those that need it', { timeo
   expect(await sql('SELECT @@bind_address, @@max_connections')).toBe('127.0.0.1\t151');
 });
 
+test('takes over a running server without a restart', { timeout: 300_000 }, async () => {
+  const { converge, ...host } = await createHost();
+  await host.put('/etc/mysql/mariadb.conf.d/60-log.cnf', '[mysqld]\nlog_bin\n');
+  await host.run({});
+
+  const current = { character_set_server: 'utf8mb4', default_storage_engine: 'InnoDB', log_bin: true };
+  expect(await converge(current)).toBe(false);
+
+  // These variables have the declared values too, but an option of their name would keep the server from starting.
+  for (const name of ['time_zone', 'system_time_zone']) {
+    const value = await host.sql(`SELECT @@${name}`);
+    await expect(host.run({ ...current, [name]: value })).rejects.toThrow('rolled back');
+  }
+  expect(await converge({ ...current, collation_server: 'utf8mb4_bin' })).toBe(true);
+});
+
 test('a setting that is not in force fails the host, which keeps its previous files', {
   timeout: 300_000,
 }, async () => {

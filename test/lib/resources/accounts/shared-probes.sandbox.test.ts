@@ -46,8 +46,8 @@ async function spyOn(host: Machine, path: string) {
 describe.each(shells)('under %s', (shell) => {
   it('users and groups', async () => {
     const host = await machine(shell);
-    await host.sh(sh`groupadd -g 4400 ops; groupadd -o -g 4400 alias; groupadd dev
-useradd -m -G ops,dev -p '*' ada; useradd -m -G ops -s /bin/none -e 1 bob; useradd -m cy; chown 0 /home/cy; useradd -M di
+    await host.sh(sh`groupadd -g 4400 crew; groupadd -o -g 4400 alias; groupadd dev
+useradd -m -G crew,dev -p '*' ada; useradd -m -G crew -s /bin/none -e 1 bob; useradd -m cy; chown 0 /home/cy; useradd -M di
 useradd -m gone`);
     await host.ensure(k.userAbsent('gone'));
 
@@ -55,10 +55,10 @@ useradd -m gone`);
       k.user('ada', { groups: [4400], exactGroups: true, passwordHash: '*', ageing: { max: 7 } }),
       k.user('bob', { group: 'alias', groups: ['dev', 'missing'], shell: '/bin/none' }),
       ...['cy', 'di', 'gone', 'dev', 'root'].map((name) => k.user(name, { locked: name === 'cy' })),
-      k.user('heir', { home: '/home/gone', group: 'ops' }),
+      k.user('heir', { home: '/home/gone', group: 'crew' }),
       ...['ada', 'bob', 'gone', 'missing'].map((name) => k.userAbsent(name, { removeHome: true })),
-      ...['ops', 4400, 'ada', 'missing'].map((group) => k.membershipAbsent('ada', group)),
-      ...['ops', 'dev', 'missing'].flatMap((name) => [k.group(name, { gid: 4400 }), k.groupAbsent(name)]),
+      ...['crew', 4400, 'ada', 'missing'].map((group) => k.membershipAbsent('ada', group)),
+      ...['crew', 'dev', 'missing'].flatMap((name) => [k.group(name, { gid: 4400 }), k.groupAbsent(name)]),
     ]);
     expect(trips).toBe(1);
     for (const part of [
@@ -164,9 +164,9 @@ done; echo ${`all${count}:x:${count * 100}:${names.join(',')}`} >>/etc/group`);
 });
 
 it('indexEntries leaves out the keys that an entry with another name may belong to', () => {
-  const [ada, ops] = ['ada:x:1000:', 'ops:x:50:'];
+  const [ada, crew] = ['ada:x:1000:', 'crew:x:50:'];
   const index = (keys: string[], entries: string[]) => Object.fromEntries(indexEntries(keys, entries));
-  expect(index(['ada', 'bob', '50'], [ada, ops])).toEqual({ ada, bob: '', 50: ops });
-  expect(index(['Ada', 'ops'], [ada, ops])).toEqual({ Ada: ada, ops });
-  expect(index(['ops', 'bob', 'Ada'], [ops, ada])).toEqual({ ops });
+  expect(index(['ada', 'bob', '50'], [ada, crew])).toEqual({ ada, bob: '', 50: crew });
+  expect(index(['Ada', 'crew'], [ada, crew])).toEqual({ Ada: ada, crew });
+  expect(index(['crew', 'bob', 'Ada'], [crew, ada])).toEqual({ crew });
 });

@@ -10,6 +10,7 @@ import { withHostsBlockNote } from '../system/hostname-findings.ts';
 import { editResource, type PartOptions, type TextState, textOf } from './edit.ts';
 import { trim } from './ini-lines.ts';
 import { findJoinedLine } from './line-context.ts';
+import { mentionsAnyOf } from './mentions.ts';
 import { validateOwnership } from './ownership.ts';
 import { isUnreadable } from './path-probe.ts';
 import { absolutePath } from './paths.ts';
@@ -51,6 +52,8 @@ export interface BlockOptions extends PartOptions {
 
 type Markers = readonly [begin: string, end: string];
 
+const ansibleName = 'ANSIBLE MANAGED BLOCK';
+
 /**
  * Manages one block between `# BEGIN name (konverge)` and `# END name (konverge)`. The rest of the file, its line
  * endings (including CRLF), owner and mode are preserved. A symlink or a file with unpaired markers is refused.
@@ -86,6 +89,7 @@ export function block(path: string, options: BlockOptions): Resource<TextState> 
       subjects: [blockSubject(target, name, custom?.map(fromByteString))],
     },
     edit: (before) => afterMark(before, place),
+    concerns: mentionsAnyOf([name, ansibleName, ...(custom ?? [])]),
     placement: above && `above ${name}`,
     mode,
     validate,
@@ -248,7 +252,7 @@ const findSpans = (lines: readonly TextLine[], name: string, custom?: Markers): 
 
 /** Ansible's default markers name no block, so only the content shows that it is the same one. */
 const findAnsibleCopy = (lines: readonly TextLine[], content: readonly string[]): readonly Span[] =>
-  findBlocks(lines, expandMarker('# {mark} ANSIBLE MANAGED BLOCK')).spans.filter(
+  findBlocks(lines, expandMarker(`# {mark} ${ansibleName}`)).spans.filter(
     ([from, to]) => to - from - 1 === content.length && content.every((line, i) => lines[from + 1 + i]?.body === line),
   );
 

@@ -24,6 +24,10 @@ export interface PathFacts extends OwnershipOptions {
   readonly isSecret?: boolean | undefined;
   /** The edit that the file's content must not change under. */
   readonly edit?: ((text: string) => string) | undefined;
+  /** The kind of the resource that has `edit`. */
+  readonly editKind?: string | undefined;
+  /** A quick test of what an edit of the same kind writes. It is false only if `edit` leaves that text alone. */
+  readonly concerns?: ((text: string) => boolean) | undefined;
   /** Describes where `edit` adds lines, if that depends on the other lines. */
   readonly placement?: string | undefined;
 }

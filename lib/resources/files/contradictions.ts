@@ -1,6 +1,7 @@
 // Compares the claims of two resources. Pure.
 
 import { posix } from 'node:path';
+import { memoizeWeakly } from '../../core/memoize.ts';
 import type { Claims, PathFacts } from './claims.ts';
 
 /** `shared` resources have a path in common, but only the host can show whether they agree on it. */
@@ -71,12 +72,18 @@ function haveOtherModes(a: PathFacts, b: PathFacts): boolean {
   return asFile && asDirectory;
 }
 
+const addedBy = memoizeWeakly((edit: (text: string) => string): string => edit(''));
+
 /** Whether the edit of `a` changes the content that `b` gives the file. */
-function editsContent({ edit, placement }: PathFacts, b: PathFacts): boolean {
+function editsContent({ edit, editKind, concerns, placement }: PathFacts, b: PathFacts): boolean {
   if (edit === undefined) return false;
   if (b.text !== undefined) return edit(b.text()) !== b.text();
   if (b.type === 'file' && b.content !== undefined) return edit('') !== '';
   if (b.edit === undefined || placement !== b.placement) return false;
-  const edited = edit(b.edit(''));
+  // Each pair of a file's edits is compared, and most of them are about different keys.
+  if (editKind === b.editKind && concerns?.(addedBy(b.edit)) === false && b.concerns?.(addedBy(edit)) === false)
+    return false;
+
+  const edited = edit(addedBy(b.edit));
   return b.edit(edited) !== edited;
 }

@@ -13,7 +13,7 @@ import { parseOrThrow } from '../parse.ts';
 import { kindWithTraits } from '../traits.ts';
 import { hasPrivacy, hasState } from './as-probed.ts';
 import { atomicRewrite, atomicWrite, checkValidator, type Validator } from './atomic-write.ts';
-import { withClaims } from './claims.ts';
+import { type PathFacts, withClaims } from './claims.ts';
 import { formatMode, hasOwnership } from './ownership.ts';
 import {
   describeType,
@@ -77,13 +77,11 @@ export function edit(path: string, { name, each, validate }: EditOptions): Resou
   });
 }
 
-interface PartEdit extends Edit {
+interface PartEdit extends Edit, Pick<PathFacts, 'concerns' | 'placement'> {
   /** Set if the edit replaces whole lines, and would therefore lose the lines that a lone CR joins to them. */
   readonly replacesLines?: boolean;
   /** Set if the edit of an empty file is known not to be empty, which saves trying it for every host. */
   readonly addsText?: boolean;
-  /** See `PathFacts`. */
-  readonly placement?: string | undefined;
   /** Default: the name stands for the desired state. */
   readonly evidence?: RestartTrigger;
   readonly traits?: ResourceTraits;
@@ -114,6 +112,8 @@ export function editResource(kind: string, path: string, name: string, part: Par
         type: part.addsText === true || desired.edit('') !== '' ? 'file' : undefined,
         mode: part.mode,
         edit: desired.edit,
+        editKind: kind,
+        concerns: part.concerns,
         placement: part.placement,
       },
     ]),

@@ -19,6 +19,7 @@ import {
   withoutIniSection,
 } from './ini-text.ts';
 import type { DeclaredValue } from './ini-values.ts';
+import { mentionsAnyOf } from './mentions.ts';
 import { validateOwnership } from './ownership.ts';
 import { absolutePath } from './paths.ts';
 import { fromByteString, toByteString } from './text-lines.ts';
@@ -87,6 +88,7 @@ export function ini(path: string, options: IniOptions): Resource<TextState> {
   const resource = editResource('ini', path, name, {
     action: 'write keys',
     edit: (before) => apply(before).text,
+    concerns: mentionsAnyOf(keys),
     create: options.create === true ? (mode ?? (hasSecret ? 0o600 : 0o644)) : undefined,
     mode,
     validate,

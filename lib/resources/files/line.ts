@@ -58,10 +58,13 @@ export function line(path: string, options: LineOptions): Resource<TextState> {
   const target = absolutePath('line', path);
   const placement = { ...options, path: target };
   const place = (text: string): string => withLine(text, body, placement);
+  const matchers = [options.match, options.after, options.before].map(lineMatcher);
   const resource = editResource('line', path, desired, {
     traits: { hasOneContent: true },
     action: 'write line',
     edit: place,
+    concerns: (text) =>
+      splitLines(text).some((each) => each.body === body || matchers.some((matches) => matches(each))),
     create: options.create === true ? (mode ?? 0o644) : undefined,
     mode,
     validate: options.validate,

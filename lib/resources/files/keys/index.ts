@@ -5,6 +5,7 @@ import { extendBatchable } from '../../batched-write.ts';
 import type { Resource } from '../../contract.ts';
 import { evidenceOf } from '../../evidence.ts';
 import { editResource, type PartOptions, type TextState, textOf } from '../edit.ts';
+import { mentionsAnyOf } from '../mentions.ts';
 import { validateOwnership } from '../ownership.ts';
 import { absolutePath } from '../paths.ts';
 import { afterMark, decodeLossless, encodeLossless } from '../text-lines.ts';
@@ -77,6 +78,7 @@ function keysResource(kind: string, format: Format, path: string, options: KeysO
   const resource = editResource(kind, path, keys.map((key) => formatPath(key.path)).join(', '), {
     action: 'write keys',
     edit: (before) => edit(before).text,
+    concerns: mentionsAnyOf(keys.flatMap((key) => key.path.slice(-1))),
     create: options.create === true ? (mode ?? (hasSecret ? 0o600 : 0o644)) : undefined,
     mode,
     validate,

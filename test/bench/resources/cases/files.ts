@@ -52,6 +52,11 @@ export const fileCases: Cases = {
   edit: editing('a', (k, { name, path }) => k.edit(path, { name, each: () => 'b' })),
   envFile: { size: 100, run: each((k, { path }) => k.envFile(path, { A: 'b' }, { reader: 'shell' })) },
   ini: editing('[main]', (k, { path }) => k.ini(path, { section: 'main', values: { a: '1' } })),
+  'ini: in one file': {
+    size: 100,
+    setup: 'echo [main] >conf',
+    run: each((k, { name }) => k.ini(`${folder}/conf`, { section: 'main', values: { [name]: '1' } })),
+  },
   iniSectionAbsent: editing('[main]', (k, { path }) => k.iniSectionAbsent(path, 'main')),
   jsonKeys: editing('{}', (k, { path }) => k.jsonKeys(path, { values: { b: 1 } })),
   tomlKeys: editing('a = 1', (k, { path }) => k.tomlKeys(path, { values: { b: 1 } })),

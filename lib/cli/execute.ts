@@ -11,6 +11,7 @@ import { warn } from '../core/warning.ts';
 import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type HostStep, type PreparedPlay, preparePlays } from '../engine/prepare.ts';
 import { dropEmptyPlays, selectPlays } from '../engine/select-plays.ts';
+import { type ListSkippedSteps, prepareUnselectedSteps } from '../engine/skipped-roles.ts';
 import { createCluster, type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import { getValidationState } from '../inventory/problems.ts';
 import type { Host } from '../inventory/types.ts';
@@ -279,9 +280,8 @@ async function selectAndValidate<G extends string, V>(
   }
 
   const runnable = dropEmptyPlays(startAtRole(selected, selection.startAt));
-  const prepared = await preparePlays(runnable, withoutLeavingHosts(inventory.hosts), inventory.showVars, {
-    validate: flags.list === undefined,
-  });
+  const staying = withoutLeavingHosts(inventory.hosts);
+  const prepared = await preparePlays(runnable, staying, inventory.showVars, { validate: flags.list === undefined });
   if (flags.list === undefined)
     await validateBatchSteps(prepared, {
       plays,
@@ -290,13 +290,19 @@ async function selectAndValidate<G extends string, V>(
       selection,
       vars: await readVarsArguments(flags.vars),
     });
-  return { selection, runnable, prepared, decided };
+
+  const hasAllSteps = selection.tags.length + selection.skipTags.length === 0 && selection.startAt === undefined;
+  // With `on`, a role can act on a host that the limit leaves out.
+  const listUnselected: ListSkippedSteps = (host) =>
+    hasAllSteps && hosts?.has(host) === true ? [] : prepareUnselectedSteps(plays, runnable, host, staying);
+  const isComplete = hasAllSteps && hosts === undefined;
+  return { selection, runnable, prepared, decided, listUnselected: isComplete ? undefined : listUnselected };
 }
 
 function toRun<G extends string, V>(
   invocation: Invocation<G, V>,
   inventory: LoadedInventory<G, V>,
-  { selection, runnable, prepared, decided }: Selected<G, V>,
+  { selection, runnable, prepared, decided, listUnselected }: Selected<G, V>,
 ): PreparedRun & { readonly inventory: readonly Host<V>[] } {
   const { book, flags, program, inventoryFile, plan, lastRun, hooks, frontend } = invocation;
   const roleDirs = runnable.flatMap((play) => play.steps.flatMap(({ dir }) => dir ?? []));
@@ -321,6 +327,10 @@ function toRun<G extends string, V>(
     plan,
     resumed,
     plays,
+    listSkippedSteps:
+      remaining === undefined
+        ? listUnselected
+        : (host) => [...(remaining.completedSteps.get(host) ?? []), ...(listUnselected?.(host) ?? [])],
     guard: book.guard,
     async rebuild(observed) {
       if (isSameDecision(observed, decided)) return undefined;

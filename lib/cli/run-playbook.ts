@@ -12,6 +12,7 @@ import { createRecapCounter, type RecapCounter } from '../engine/recap.ts';
 import { createWorkTracker, type WorkTracker } from '../engine/remaining-work.ts';
 import { createGuardReader, runGuard, withSkipHint } from '../engine/run-guard.ts';
 import { runPlays, type ScheduledRun, skipPlays } from '../engine/schedule.ts';
+import type { ListSkippedSteps } from '../engine/skipped-roles.ts';
 import { createWaitReporter, type WaitReporter } from '../engine/waiting.ts';
 import { type LoadedInventory, withoutLeavingHosts } from '../inventory/index.ts';
 import type { Host } from '../inventory/types.ts';
@@ -50,6 +51,8 @@ export interface PreparedRun {
   readonly code: string;
   readonly readsHostVars?: boolean;
   readonly plays: readonly PreparedPlay[];
+  /** Undefined if the plays are the whole playbook. */
+  readonly listSkippedSteps: ListSkippedSteps | undefined;
   readonly guard?: Guard<unknown> | undefined;
   /** Returns the run for the values that the guard has observed, or undefined if it had assumed them. @throws BadInput */
   readonly rebuild?: (observed: DecidedVars<unknown>) => Promise<PreparedRun | undefined>;
@@ -300,7 +303,8 @@ interface RunDependencies {
   readonly journal: JournalRecorder | undefined;
 }
 
-function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies: RunDependencies): ScheduledRun {
+function createRun(prepared: PreparedRun, dependencies: RunDependencies): ScheduledRun {
+  const { flags, inventory, hooks, guard, listSkippedSteps } = prepared;
   const { invocation, emit, interrupts, counts, journal, waits } = dependencies;
   const { signal } = currentRun().stop;
   const failedHosts = new Set<string>();
@@ -318,6 +322,7 @@ function createRun({ flags, inventory, hooks, guard }: PreparedRun, dependencies
     check: flags.check,
     abandoned: interrupts.abandoned,
     forks: flags.forks,
+    listSkippedSteps,
     suggestProgramFix: hooks.suggestProgramFix,
     invocation,
     pool: invocation.pool,

@@ -30,6 +30,7 @@ import { createFailureLog, type FailureLog } from './failures.ts';
 import { reportOwnFaults } from './fault-scope.ts';
 import { type CallTracker, createCallTracker, createConflictCheck } from './guards.ts';
 import { createHandlerCheck, type HandlerCheck } from './handler-hosts.ts';
+import type { PreviewSkipped } from './host-declarations.ts';
 import { type ConnectedHost, gatherAllFacts, type HostPool } from './host-pool.ts';
 import type { ProgramRun } from './invocation.ts';
 import { checkOnceScripts, type OnceScripts } from './once-scripts.ts';
@@ -73,6 +74,8 @@ export interface RunState extends ProgramRun {
   /** Absent while a plan is checked, and with `konverge/testing` unless it names a playbook. */
   readonly declarations?: DeclarationTracker | undefined;
   readonly packages?: PackageDeclarations;
+  /** Absent in a complete run. */
+  readonly previewSkipped?: PreviewSkipped | undefined;
   readonly plays?: readonly { stepsOn(host: HostView): readonly { readonly watches?: Watches }[] }[];
   readonly turns?: Turns;
   readonly startActivity?: StartActivity;
@@ -313,6 +316,7 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       ((await run.packages?.list(target)) ?? []).filter(
         (item) => item.role !== role || failures.rescued().length === 0,
       ),
+    previewSkipped: run.previewSkipped,
     refreshFacts: () => target.refreshFacts?.(),
     throwIfInterrupted: () => run.throwIfInterrupted(),
     assertPlanned: ({ kind, id }, isRollback = false) =>

@@ -17,7 +17,7 @@ import type { CommandResult } from '../resources/contract.ts';
 import { getFinalChecks, type PendingCheck, setFinalCheck } from '../resources/final-checks.ts';
 import { sh } from '../script/sh.ts';
 import { historyOf, type RunState } from './context.ts';
-import { declarationsOf } from './host-declarations.ts';
+import { decideByPlaybook, declarationsOf } from './host-declarations.ts';
 
 export interface CheckedRun extends RunState {
   readonly abandoned: AbortSignal;
@@ -87,18 +87,20 @@ async function checkHost(
   const found = checks.flatMap((check, i) =>
     judge(check, results[i]).map((fault) => ({ fault, scope: { host, ...check.scope } })),
   );
-  return selectFailing(run, host, found);
+  return selectFailing(run, host, await decideByPlaybook(host, run.previewSkipped, () => dropExcused(host, found)));
 }
 
 /** Fails the host for faults that were found after its final checks, by the same rules. */
 export function failForFaults(run: CheckedRun, host: string, found: readonly FoundFault[]): void {
-  failHosts(run, selectFailing(run, host, found));
+  failHosts(run, selectFailing(run, host, dropExcused(host, found)));
 }
 
-function selectFailing(run: CheckedRun, host: string, all: readonly FoundFault[]): readonly FoundFault[] {
+function dropExcused(host: string, found: readonly FoundFault[]): readonly FoundFault[] {
   const declared = declarationsOf(host);
-  const found = all.filter((each) => !isLifted(each) && each.fault.isIntended?.(declared) !== true);
+  return found.filter((each) => !isLifted(each) && each.fault.isIntended?.(declared) !== true);
+}
 
+function selectFailing(run: CheckedRun, host: string, found: readonly FoundFault[]): readonly FoundFault[] {
   const mayBeRepaired = run.check && historyOf(run.history, host, host).changes.length > 0;
   // An interrupted run has not reached the steps that may repair them.
   if (!mayBeRepaired && !currentRun().stop.signal.aborted) return found;

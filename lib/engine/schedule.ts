@@ -27,6 +27,7 @@ import { trackChanges } from './role-changes.ts';
 import { HostOrder, type HostProgress } from './rollback/host-order.ts';
 import { noteLeftoverState } from './rollback/leftover-state.ts';
 import { createTurns } from './rollback/turns.ts';
+import { createSkippedPreview, type ListSkippedSteps } from './skipped-roles.ts';
 import { type FinishedBatch, findStopReason } from './stop.ts';
 import { during } from './waiting.ts';
 
@@ -44,6 +45,8 @@ export interface ScheduledRun extends RunState {
   fail(host: string, play: string | undefined, error: KonvergeError): void;
   /** Set with `--step`. Prompts the operator before a role runs. */
   readonly confirmRole?: (play: string, role: string) => Promise<StepAnswer>;
+  /** Set if the run leaves out roles of the playbook. */
+  readonly listSkippedSteps?: ListSkippedSteps | undefined;
   /** Counts roles that were not reached or that the operator declined. */
   skip(host: string, count: number): void;
 }
@@ -62,7 +65,9 @@ interface RunningPlay extends PlayPosition {
  * and the others continue. The run stops when a whole batch fails, or more of it than the play allows.
  * @returns why the run has stopped, if it has
  */
-export async function runPlays(run: ScheduledRun, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
+export async function runPlays(given: ScheduledRun, plays: readonly PreparedPlay[]): Promise<Stop | undefined> {
+  const { listSkippedSteps } = given;
+  const run = { ...given, previewSkipped: listSkippedSteps && createSkippedPreview(given, listSkippedSteps) };
   const owner = currentRun();
   owner.hosts = [...new Set([...run.inventory, ...plays.flatMap(({ hosts }) => hosts)])];
   const notes = holdNotes(run, run.abandoned);

@@ -16,18 +16,22 @@ export function selectPlays<V>(plays: readonly Play<V>[], { tags, skipTags, host
   const selected = plays.map((play) => ({
     ...play,
     hosts: play.hosts.filter((host) => hosts?.has(host.name) ?? true),
-    steps: play.steps
-      .filter((step) => {
-        const own = [...(play.options.tags ?? []), ...step.tags];
-        const taskTags = step.acceptsAnyTag === true && !own.includes('never') ? tags : (step.taskTags ?? []);
-        const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
-        return tasks.some((task) => matchesTags(task, tags, skipTags));
-      })
-      .map((step) => withTaskSelector(step, play.options.tags ?? [], { tags, skipTags }))
-      .map((step) => unrecordedIfNever(step, play.options.tags ?? [])),
+    steps: selectSteps(play, { tags, skipTags }),
   }));
   return dropEmptyPlays(selected);
 }
+
+/** A step that has `taskTags` or is tagged `never` is returned as a copy. */
+export const selectSteps = <V>(play: Play<V>, { tags, skipTags }: Omit<Selection, 'hosts'>): Play<V>['steps'] =>
+  play.steps
+    .filter((step) => {
+      const own = [...(play.options.tags ?? []), ...step.tags];
+      const taskTags = step.acceptsAnyTag === true && !own.includes('never') ? tags : (step.taskTags ?? []);
+      const tasks = [own, ...taskTags.map((tag) => [...own, tag])];
+      return tasks.some((task) => matchesTags(task, tags, skipTags));
+    })
+    .map((step) => withTaskSelector(step, play.options.tags ?? [], { tags, skipTags }))
+    .map((step) => unrecordedIfNever(step, play.options.tags ?? []));
 
 /** A complete run leaves such a step out, and would report its resources as no longer declared. */
 const unrecordedIfNever = <V>(step: Step<V>, playTags: readonly string[]): Step<V> =>

@@ -136,7 +136,7 @@ export interface RunProgress extends PriorChanges {
   readonly hasChangedHost?: (() => boolean) | undefined;
   /** With `--plan`, the `path` of each change that is planned for the host. */
   readonly listPlanned?: (() => readonly string[]) | undefined;
-  /** What the run has declared for the host so far. */
+  /** What the run has declared for the host so far, and what the roles that it skips declare. */
   readonly declared?: HostDeclarations;
 }
 

@@ -31,6 +31,8 @@ export interface RemainingWork {
   readonly plays: readonly PreparedPlay[];
   /** The roles of the last run that are not repeated. */
   readonly completedRoles: readonly CompletedRole[];
+  /** Their steps, by host. */
+  readonly completedSteps: ReadonlyMap<string, readonly HostStep[]>;
   /** For each host, the first role whose inputs have changed. That role and all later ones run again. */
   readonly firstChangedRoles: ReadonlyMap<string, string>;
 }
@@ -38,6 +40,7 @@ export interface RemainingWork {
 /** Removes from the plays the roles that `run` completed, up to the first role on each host whose inputs changed. */
 export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, shared: SharedInputs): RemainingWork {
   const completedRoles: CompletedRole[] = [];
+  const completedSteps = new Map<string, HostStep[]>();
   const firstChangedRoles = new Map<string, string>();
   const fingerprintStep = createStepFingerprinter(run.salt, shared);
   const remainingPlays = plays.map((play) => {
@@ -52,17 +55,18 @@ export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, 
         // No fingerprint covers what another program reads, such as Ansible's roles, collections and lookups.
         if (previous === undefined || firstChangedRoles.has(host.name) || isBatchStep(step.prepared)) return [step];
         completedRoles.push(entry);
+        completedSteps.getOrInsertComputed(host.name, () => []).push(step);
         return [];
       });
       steps.set(host.name, remaining);
     }
     return { ...play, stepsOn: (host: { readonly name: string }) => steps.get(host.name) ?? [] };
   });
-  return { plays: remainingPlays, completedRoles, firstChangedRoles };
+  return { plays: remainingPlays, completedRoles, completedSteps, firstChangedRoles };
 }
 
 /** The run that `--resume` continues, and the results carried over from it. */
-export interface ResumedRun extends Omit<RemainingWork, 'plays'> {
+export interface ResumedRun extends Omit<RemainingWork, 'plays' | 'completedSteps'> {
   readonly run: PastRun;
 }
 

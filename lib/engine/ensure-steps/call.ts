@@ -18,6 +18,7 @@ import type {
 import type { Script } from '../../script/sh.ts';
 import type { ApplyQueue } from '../apply-queue.ts';
 import type { ConflictTracker } from '../conflicts.ts';
+import type { PreviewSkipped } from '../host-declarations.ts';
 import type { LogIn } from '../rollback/new-login.ts';
 import type { RoleTurns } from '../rollback/turns.ts';
 import type { Watches } from '../watches.ts';
@@ -50,6 +51,7 @@ export interface EnsureContext {
   readonly conflicts?: ConflictTracker;
   note?(text: string, id?: string): void;
   declaredPackages?(): Promise<readonly DeclaredPackage[]>;
+  readonly previewSkipped?: PreviewSkipped | undefined;
   refreshFacts?(): Promise<void> | undefined;
   /** Called between resources, never during an apply. */
   throwIfInterrupted(): void;

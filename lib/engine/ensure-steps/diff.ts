@@ -1,6 +1,7 @@
 import { asKonvergeError } from '../../core/errors.ts';
 import { type AnyResource, type Change, effectOf } from '../../resources/contract.ts';
 import { forResource, refusalOf } from '../fault-scope.ts';
+import { decideByPlaybook } from '../host-declarations.ts';
 import { createWriter } from '../writer.ts';
 import { type EnsureCall, type EnsureContext, type Item, itemsFrom, resourcesOf, runAccess } from './call.ts';
 import { repeatAfterLoss } from './lost-command.ts';
@@ -18,7 +19,7 @@ export async function withChanges<T>(
   const { context } = call;
   const { applyQueue } = context;
   const { resource } = item;
-  const changes = listChanges(call, item);
+  const changes = await listChanges(call, item);
   if (changes.length === 0 || item.sent !== undefined) return act(changes);
   if (applyQueue === undefined || context.check || !writesToHost(resource))
     return act(await explainChanges(context, item, changes));
@@ -35,7 +36,11 @@ export async function withChanges<T>(
 /** A resource that waits must not delay the changes of other hosts, on which it may depend. */
 const writesToHost = (resource: AnyResource): boolean => effectOf(resource) !== 'wait' && resource.concurrent !== true;
 
-function listChanges({ context, prior }: EnsureCall, { resource, state }: Item): readonly Change[] {
+/** A change can depend on other declarations, such as the removal of a key from another file. */
+const listChanges = (call: EnsureCall, item: Item): Promise<readonly Change[]> =>
+  decideByPlaybook(call.context.session.host, call.context.previewSkipped, () => diffItem(call, item));
+
+function diffItem({ context, prior }: EnsureCall, { resource, state }: Item): readonly Change[] {
   if (!context.check) return resource.diff(state, prior);
   if (effectOf(resource) !== 'change') return [];
   const changes = resource.diff(state, prior);

@@ -30,8 +30,14 @@ const limitMs = 10_000;
 /** By host, the roles whose final checks have failed it. */
 const getFailedRoles = runState(() => new Map<string, Set<string | undefined>>());
 
-export const hasFailedFinalCheck = (host: string, role: string): boolean =>
-  getFailedRoles().get(host)?.has(role) === true;
+/** For a host that has failed: the roles whose final checks have failed it, or will no longer run. */
+export function listUnverifiedRoles(host: string): ReadonlySet<string | undefined> {
+  const pending = getFinalChecks()
+    .values()
+    .flatMap((checks) => checks.values())
+    .filter(({ scope }) => scope.host === host);
+  return new Set([...(getFailedRoles().get(host) ?? []), ...pending.map(({ scope }) => scope.role)]);
+}
 
 /** Whether the role may still fail its host at the end of the run. */
 export function hasOpenFault(host: string, role: string): boolean {

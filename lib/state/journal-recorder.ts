@@ -3,7 +3,7 @@ import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { currentRun } from '../core/run.ts';
 import { formatVersions } from '../core/stored-format.ts';
-import { hasFailedFinalCheck, hasOpenFault } from '../engine/final-checks.ts';
+import { hasOpenFault, listUnverifiedRoles } from '../engine/final-checks.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
@@ -56,7 +56,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
       if (event.type === 'host-failed') {
-        const failed = recorded.get(event.host)?.filter(({ host, role }) => hasFailedFinalCheck(host, role)) ?? [];
+        const unverified = listUnverifiedRoles(event.host);
+        const failed = recorded.get(event.host)?.filter(({ role }) => unverified.has(role)) ?? [];
         for (const each of failed) tryWrite(() => journal?.withdraw(each));
         pendingRoles.get(event.host)?.unshift(...failed, ...unconfirmed.filter(({ host }) => host === event.host));
         unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);

@@ -155,8 +155,8 @@ test('--resume repeats the role whose change has turned out not to work, as a se
       ensure(
         locally(name, async () => {
           started.push(`${host.name} ${name}`);
-          const judge = (output: Buffer) => (output.length > 0 || host.name !== 'web1' ? [] : fault);
-          setFinalCheck(host.name, name, { script: setting(repaired).probe.script, judge });
+          const judge = (output: Buffer) => (output.length > 0 ? [] : fault);
+          if (host.name === 'web1') setFinalCheck(host.name, name, { script: setting(repaired).probe.script, judge });
         }),
       ),
     );
@@ -173,6 +173,32 @@ test('--resume repeats the role whose change has turned out not to work, as a se
 
   writeFileSync(repaired, '');
   expect((await runBook(book, '--resume')).code).toBe(0);
+});
+
+test('--resume repeats a role whose final check has not run, because a later role has failed the host', async () => {
+  const { runBook, repaired, other } = await createProject();
+  const started: string[] = [];
+  const check = { script: setting(repaired).probe.script, judge: () => [ignored] };
+  const starting = (name: string, hasCheck: boolean) =>
+    tasks(name, ({ ensure, host }) =>
+      ensure(
+        locally(name, async () => {
+          started.push(name);
+          if (hasCheck) setFinalCheck(host.name, name, check);
+        }),
+      ),
+    );
+  const flaky = tasks('flaky', ({ ensure }) =>
+    ensure(command('flaky', { unless: sh`test -e ${other}`, run: sh`false` })),
+  );
+  const roles = [starting('crashing', true), starting('unchecked', false), flaky];
+  const book = playbook('site', ({ all }) => [play('Test', all, roles)]);
+
+  expect((await runBook(book)).failures).toMatchObject([{ error: { place: { role: 'flaky' } } }]);
+  writeFileSync(other, '');
+  started.length = 0;
+  expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
+  expect(started).toEqual(['crashing']);
 });
 
 test("a role's catch does not hide a fault of its own code", async () => {

@@ -1,5 +1,6 @@
 // Notes about the project as a whole, from code that has no role's context. A run emits each as an event.
 
+import { AsyncLocalStorage } from 'node:async_hooks';
 import { currentRun, ownsProcess, wholeRunState } from './run.ts';
 
 type Listener = (text: string, id: string) => void;
@@ -18,6 +19,11 @@ const getNotes = wholeRunState(
   }),
 );
 
+const isSilent = new AsyncLocalStorage<boolean>({ defaultValue: false });
+
+/** Calls `work`, and drops the notes that it gives, also asynchronously. */
+export const withoutProjectNotes = <T>(work: () => T): T => isSilent.run(true, work);
+
 /** Whether the project accepts the id, for all hosts or for this one. */
 export function isAccepted(id: string, host?: string): boolean {
   const { accepted = [] } = currentRun().settings ?? {};
@@ -27,7 +33,7 @@ export function isAccepted(id: string, host?: string): boolean {
 /** Records a note for the result of the run. Returns false if it was recorded before, or if the project accepts it. */
 export function addProjectNote(text: string, id: string): boolean {
   const { idsByText, listeners } = getNotes();
-  if (idsByText.has(text) || isAccepted(id)) return false;
+  if (isSilent.getStore() === true || idsByText.has(text) || isAccepted(id)) return false;
   idsByText.set(text, id);
   for (const listener of listeners) listener(text, id);
   return true;

@@ -4,6 +4,7 @@ import { abortable } from '../core/async.ts';
 import { inFaultScope } from '../core/faults.ts';
 import { currentRun } from '../core/run.ts';
 import { reportPendingConversions } from '../core/secret-mask.ts';
+import { withoutProjectNotes } from '../core/warning.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import type { RunState } from './context.ts';
@@ -55,7 +56,7 @@ export function createSkippedPreview(run: RunState, listSteps: ListSkippedSteps)
 
   return (host) =>
     previews.getOrInsertComputed(host, () => {
-      const preview = inFaultScope({ isSpeculative: true }, () => previewHost(host));
+      const preview = inFaultScope({ isSpeculative: true }, () => withoutProjectNotes(() => previewHost(host)));
       return abortable(preview, currentRun().stop.signal).catch(() => undefined);
     });
 }

@@ -2,6 +2,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { resetProcessRun } from '../../../lib/core/run.ts';
+import { warn } from '../../../lib/core/warning.ts';
 import {
   command,
   defineRole,
@@ -116,6 +117,7 @@ test('skipped roles change and report nothing, even if they are broken', async (
     tasks('skipped-on', ({ on }) => on('web1')),
     tasks('skipped-fault', async ({ ensure, note }) => {
       note('skipped-note');
+      warn('skipped-project-note', 'pipe-unchecked');
       const touch = command('skipped-command', { unless: sh`test -e ${marker}`, run: sh`touch ${marker}` });
       await ensure({ ...touch, faults: [{ id: 'skipped-fault', message: 'wrong' }] });
     }),

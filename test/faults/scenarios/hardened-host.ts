@@ -3,9 +3,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
+import { project } from '../../e2e/project.ts';
 import { ssh } from '../../e2e/site.ts';
 import { type ContainerName, network } from '../../lab/layout.ts';
 import { sedFile } from '../../support/inject.ts';
+import type { Cluster } from './cluster.ts';
 
 const harden = String.raw`set -e
 export DEBIAN_FRONTEND=noninteractive
@@ -39,8 +41,16 @@ systemctl restart ssh`;
 
 const describeTime = `date +%z; cat /etc/chrony/chrony.conf; chronyc waitsync 60 0 0 1 >/dev/null; chronyc -c tracking | cut -d , -f 2`;
 
-/** Hardens a new host of the project, runs `install`, and expects that the host still has its time source and zone. */
-export async function withHardenedHost(project: string, host: ContainerName, install: () => unknown): Promise<void> {
+/** Expects that preflight refuses the host for its /etc/sysctl.conf, and follows the fix. The drop-in stays. */
+function correctSysctlConf(cluster: Cluster, host: ContainerName): void {
+  expect(cluster.attempt('site', '--check', '--tags', 'preflight').failures).toMatchObject([
+    { host, error: { message: expect.stringContaining('/etc/sysctl.conf sets net.ipv4.ip_forward to 0') } },
+  ]);
+  ssh(host, sedFile('/etc/sysctl.conf', '/^net.ipv4.ip_forward = 0$/d'));
+}
+
+/** Hardens a new host of the project, builds the cluster, and expects that the host still has its time source and zone. */
+export async function buildWithHardenedHost(cluster: Cluster, host: ContainerName): Promise<void> {
   ssh(host, harden);
   // Takes back the time source of the lab's overrides.
   const vars = { chrony: { servers: [], pools: [] } };
@@ -48,6 +58,7 @@ export async function withHardenedHost(project: string, host: ContainerName, ins
   writeFileSync(join(project, 'host_vars', `${host}.yaml`), JSON.stringify(vars));
   const before = ssh(host, describeTime);
   expect(before.split('\n')).toEqual(expect.arrayContaining(['+0800', network.mirror]));
-  await install();
+  correctSysctlConf(cluster, host);
+  await cluster.runWithKill('site');
   expect(ssh(host, describeTime), `the time settings of ${host}`).toBe(before);
 }

@@ -31,7 +31,7 @@ import { installOldPackage, packageName } from '../patch-package.ts';
 import { type Applications, addApplications } from './applications.ts';
 import { type Cluster, inProject } from './cluster.ts';
 import { addConditions, expectRefusalsForWebhook, restartOtherPods } from './conditions.ts';
-import { withHardenedHost } from './hardened-host.ts';
+import { buildWithHardenedHost } from './hardened-host.ts';
 import { createCanary } from './invariants.ts';
 import { scenario } from './scenario.ts';
 import { addressHolder, holdsAddress } from './static-pod.ts';
@@ -103,7 +103,7 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3, a
       createProject(project, process.env['KONVERGE_LAB_SOURCE'] ?? pack(dirname(project)), shape, { labNames: true });
       editHosts(project, withDnsNames);
       addVars({ versions: { kubernetes: cluster.version } });
-      await withHardenedHost(project, worker2, () => cluster.runWithKill('site'));
+      await buildWithHardenedHost(cluster, worker2);
       addApplications(applications);
       createCanary(cluster);
       addConditions(cluster, cp3);

@@ -58,7 +58,7 @@ const isDamaged = ({ host, check }: Damage): boolean => ssh(host, `{ ${check}; }
 export const repairByTag: Step = {
   title: '--tags ROLE repairs what that role manages, and changes nothing else',
   run(cluster) {
-    // The repository's group_vars do not enable BuildKit.
+    // The example's group_vars disable BuildKit.
     const buildkit = { buildkit: { enabled: true }, versions: { buildkit: newestVersions()['buildkit'] } };
     const withBuildkit = (role: string): readonly string[] =>
       role === 'buildkit' ? ['-e', JSON.stringify(buildkit), '--limit', 'wn01'] : [];
@@ -71,5 +71,8 @@ export const repairByTag: Step = {
       expect(changes.filter((line) => !line.startsWith(`${host} ${role} `))).toEqual([]);
     }
     expect(damages.filter(isDamaged)).toEqual([]);
+
+    expect(changed(cluster.run('site', '--tags', 'buildkit'))).toEqual(['wn01 buildkit service buildkit.service']);
+    expect(ssh('wn01', 'systemctl is-active buildkit; systemctl is-enabled buildkit; :')).toBe('inactive\ndisabled');
   },
 };

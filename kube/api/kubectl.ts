@@ -64,6 +64,13 @@ k() {
 /** curl's exit code after one of its time limits. */
 const curlTimedOut = 28;
 
+/** curl's exit code for an HTTP error. */
+const curlRejected = 22;
+
+/** Succeeds within seconds if the API server is silent or not ready. A read of its objects would take 40 s to fail. It needs `peek`. */
+export const checkApiUnready = ({ address, port }: ApiServer): Script =>
+  sh`{ peek ${`https://${address}:${port}/readyz`} >/dev/null; case $? in ${curlRejected} | ${curlTimedOut}) ;; *) false ;; esac; }`;
+
 /** Like `defineKubectl`, but kubectl does not repeat a `get --raw` to which curl has got no answer. */
 export function defineProbeKubectl({ address, port }: ApiServer): Script {
   const server = `https://${address}:${port}`;

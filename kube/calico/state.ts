@@ -2,7 +2,7 @@ import { z } from 'zod';
 import { concurrentProbe, type Probe, refused, sh } from '../../lib/index.ts';
 import { familyOf, named } from '../../lib/internal.ts';
 import { defineApiGet, parseApiObjects, systemObjectPath } from '../api/api-get.ts';
-import type { ApiServer } from '../api/kubectl.ts';
+import { type ApiServer, checkApiUnready } from '../api/kubectl.ts';
 import { adminConf } from '../paths.ts';
 
 /** How a pool's traffic is encapsulated. Each mode is `Always`, `CrossSubnet` or `Never`. */
@@ -81,10 +81,12 @@ export interface FailedRead {
 const failureMarker = 'unavailable\n';
 
 /** Runs on a control-plane node. A failed read is a result, so the probe can share a round trip with the health check. */
-export function calicoStateProbe(api: ApiServer): Probe<CalicoState | FailedRead> {
+export function calicoStateProbe(api: ApiServer, { mayBeDown = false } = {}): Probe<CalicoState | FailedRead> {
+  const giveUp = sh`if ${checkApiUnready(api)}; then echo ${`${failureMarker}the API server is not ready`}; exit 0; fi
+`;
   const script = sh`[ -f ${adminConf} ] || { echo ${`${failureMarker}${adminConf} is missing`}; exit 0; }
 ${defineApiGet(api)}
-{ errors=$(api_get ${paths} 2>&1 >&3); } 3>&1 || printf %s ${failureMarker} "$errors"`;
+${mayBeDown ? giveUp : sh``}{ errors=$(api_get ${paths} 2>&1 >&3); } 3>&1 || printf %s ${failureMarker} "$errors"`;
   return {
     script: concurrentProbe(named('calico-state', script)),
     parse(out) {

@@ -13,7 +13,8 @@ const hasUnsetVars = ({ vars: { network, calico } }: ClusterHost): boolean =>
  * the firewall then admits every choice, and the role calico reads the cluster once it is repaired.
  */
 export const calicoDefault: RunningDefault<CalicoState | FailedRead> = {
-  probe: (host) => (isControlPlane(host) && hasUnsetVars(host) ? calicoStateProbe(getApiServer(host)) : undefined),
+  probe: (host) =>
+    isControlPlane(host) && hasUnsetVars(host) ? calicoStateProbe(getApiServer(host), { mayBeDown: true }) : undefined,
   decide({ hosts }) {
     const controlPlanes = hosts.filter(({ host }) => isControlPlane(host));
     const [running] = controlPlanes.flatMap(({ fact }) => (fact === undefined || 'problem' in fact ? [] : fact));

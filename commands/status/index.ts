@@ -2,13 +2,11 @@ import type { Finding, Status } from '../../cluster/core/status.ts';
 import { isControlPlane } from '../../cluster/core/topology.ts';
 import { toAddonsSection } from '../../cluster/features/addons/status.ts';
 import { getEndpoint } from '../../cluster/features/endpoint/schema.ts';
-import { clusterDefaults } from '../../cluster/features/running-defaults.ts';
 import { toEncryptionSection } from '../../cluster/features/security/status.ts';
 import type { ClusterVars } from '../../cluster/vars.ts';
 import { findLeader, raftLag } from '../../kube/etcd/state.ts';
 import { badInput, type ReadContext } from '../../lib/index.ts';
 import { omitUndefined } from '../../lib/internal.ts';
-import { withDecidedVars } from '../../lib/play/decided-vars.ts';
 import { hasClusterVars } from '../hooks.ts';
 import { collectFindings } from './findings.ts';
 import {
@@ -30,19 +28,7 @@ export async function getStatus(
       fix: 'to detect drift, run `npx konverge site --check --exit-code`, which exits with 5 if a host would change',
     });
   }
-  return buildStatus(await takeSnapshot(await withRunningDefaults(context), drift));
-}
-
-/** Gives the unset vars the values that `site` would use. It reads no host that `--limit` leaves out. */
-async function withRunningDefaults(context: ReadContext<ClusterVars>): Promise<ReadContext<ClusterVars>> {
-  const selected = new Set(context.hosts.map(({ name }) => name));
-  const decided = await clusterDefaults.observe({
-    hosts: context.inventory,
-    // The snapshot reports the hosts that fail.
-    read: async (name, probe) => (selected.has(name) ? context.read(name, probe).catch(() => undefined) : undefined),
-  });
-  const [hosts, inventory] = [withDecidedVars(context.hosts, decided), withDecidedVars(context.inventory, decided)];
-  return { ...context, hosts, inventory };
+  return buildStatus(await takeSnapshot(context, drift));
 }
 
 /** Evaluates a snapshot and builds the status document. */
@@ -89,8 +75,9 @@ export function buildStatus(snapshot: ClusterSnapshot): Status {
 
 /** Returns 4 if a host is unreachable, 2 for errors, 5 for only warnings, and otherwise 0. */
 function getExitCode(findings: readonly Finding[]): number {
-  if (findings.some(({ area }) => area === 'host')) return 4;
-  if (findings.some(({ severity }) => severity === 'error')) return 2;
+  const errors = findings.filter(({ severity }) => severity === 'error');
+  if (errors.some(({ area }) => area === 'host')) return 4;
+  if (errors.length > 0) return 2;
   return findings.some(({ severity }) => severity === 'warning') ? 5 : 0;
 }
 

@@ -57,6 +57,7 @@ import { type Backup, findNewestBackup } from './backups.ts';
 import { type HostStatus, hostStatusProbe } from './host-probe.ts';
 import { checkNodes } from './node-checks.ts';
 import { type Pressure, pressureProbe, type Reasons, readReasons } from './reasons.ts';
+import { withRunningDefaults } from './running-defaults.ts';
 
 /** The result of a probe, or its error. */
 export type ProbeOutcome<T> = { readonly value: T } | { readonly error: KonvergeError };
@@ -106,15 +107,17 @@ export interface ClusterSnapshot {
  * Probes all hosts concurrently, then the cluster through the first ready API server whose etcd member has not diverged.
  * Host errors are recorded, not thrown.
  */
-export async function takeSnapshot(context: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
-  const { hosts } = context;
-  const pendingDrift = drift ? context.check('site.ts') : undefined;
-  const [outcomes, comparison] = await Promise.all([
-    Promise.all(hosts.map(async (host) => [host.name, await toOutcome(probeHost(context, host))] as const)),
-    observeEtcd(context.inventory, async (name, probe) =>
-      hosts.some((host) => host.name === name) ? ifReachable(() => context.read(name, probe)) : undefined,
+export async function takeSnapshot(given: ReadContext<ClusterVars>, drift: boolean): Promise<ClusterSnapshot> {
+  const pendingDrift = drift ? given.check('site.ts') : undefined;
+  // Together, so that the waits for an unreachable host and a silent API server do not add up.
+  const [context, outcomes, comparison] = await Promise.all([
+    withRunningDefaults(given),
+    Promise.all(given.hosts.map(async (host) => [host.name, await toOutcome(probeHost(given, host))] as const)),
+    observeEtcd(given.inventory, async (name, probe) =>
+      given.hosts.some((host) => host.name === name) ? ifReachable(() => given.read(name, probe)) : undefined,
     ),
   ]);
+  const { hosts } = context;
   const statuses = new Map(outcomes);
   const odd = comparison.members.filter(({ standing }) => standing === 'odd').map(({ name }) => name);
   const reachable = hosts.filter((host) => isControlPlane(host) && getHostStatus({ statuses }, host.name));

@@ -138,6 +138,18 @@ test.each<[string, SnapshotOverrides, number, readonly RegExp[]]>([
     5,
     [/mn01: haproxy .* mn02 as DOWN/],
   ],
+  [
+    '/etc/sysctl.conf contradicts a required sysctl',
+    { hosts: { wn01: { sysctlConf: new Map([['net.ipv4.ip_forward', '0']]) } } },
+    5,
+    [/wn01: \/etc\/sysctl.conf sets net.ipv4.ip_forward to 0/],
+  ],
+  [
+    'the key of the repository has expired',
+    { hosts: { wn01: { repositoryKey: [{ fingerprint: 'A', canSign: true, expires: 86_400, subkeys: [] }] } } },
+    0,
+    [/wn01: the key of the Kubernetes repository expired/],
+  ],
 ])('%s', async (_, overrides, exitCode, messages) => {
   const status = await statusWith(overrides);
   const reported = status.findings.map(({ message }) => message);

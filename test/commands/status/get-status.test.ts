@@ -5,15 +5,15 @@ import { getStatus } from '../../../commands/status/index.ts';
 import type { Probe } from '../../../lib/index.ts';
 import { KonvergeError } from '../../../lib/index.ts';
 import { formatSections } from '../../../lib/script/sections.ts';
-import { loadFixture } from '../../support/inventory.ts';
+import { fiveHosts, loadFixture } from '../../support/inventory.ts';
 import { probeName } from '../../support/named-probes.ts';
 import { tempDir } from '../../support/resource-harness.ts';
 
 const nodes = ['mn01', 'mn02', 'mn03', 'wn01', 'wn02'].map((name) => `Node|${name}|True||v1.29.6|{}|False\n`).join('');
 
 /** Runs `status` on simulated hosts, where a probe without an output fails. `reads` has `HOST PROBE` for each read. */
-async function run(outputs: Readonly<Record<string, string>>, isPlain = false, project?: string) {
-  const { hosts, groups, folder } = await loadFixture();
+async function run(outputs: Readonly<Record<string, string>>, isPlain = false, project?: string, entries = fiveHosts) {
+  const { hosts, groups, folder } = await loadFixture({ hosts: entries });
   const inventory = isPlain ? hosts.map((host) => ({ ...host, vars: JSON.parse('{}') })) : hosts;
   const all: Readonly<Record<string, string>> = {
     'host-status': 'kubelet active\nendpoint 1\napi ok\nntp yes',
@@ -42,8 +42,10 @@ async function run(outputs: Readonly<Record<string, string>>, isPlain = false, p
     read,
     check: () => expect.unreachable(),
   };
-  const { findings } = await getStatus(context, { drift: isPlain });
-  return { reads, messages: findings.map(({ message }) => message) };
+  const pending = getStatus(context, { drift: isPlain });
+  const firstReads = [...reads];
+  const { findings, hosts: rows } = await pending;
+  return { reads, firstReads, names: rows.map(({ name }) => name), messages: findings.map(({ message }) => message) };
 }
 
 test('reads the API on a node whose etcd member has not diverged, and reads no log', async () => {
@@ -73,6 +75,19 @@ test("quotes conditions and logs, but not the log of another party's pod", async
     'pod kube-proxy-x on mn02 is not Ready (Running): Unauthorized',
     'pod agent-x on mn02 is not Ready (Running): CrashLoopBackOff on mn02',
   ]);
+});
+
+test.each([
+  ['leaves out a host in no group that site leaves alone', '127.0.0.1 localhost\n', false],
+  ['checks one that site has configured', '# BEGIN cluster (konverge)\n# END cluster (konverge)\n', true],
+])('%s', async (_, hosts, isChecked) => {
+  const outputs = { observation: '', 'node-endpoint': formatSections({ hosts }) };
+  const { names } = await run(outputs, false, undefined, { ...fiveHosts, db1: { address: '192.168.10.5' } });
+  expect(names.includes('db1')).toBe(isChecked);
+});
+
+test('reads what decides the unset vars together with the state of each host', async () => {
+  expect((await run({})).firstReads).toEqual(expect.arrayContaining(['mn01 calico-state', 'mn01 host-status']));
 });
 
 test('in a project without a cluster, --drift names the command to use', async () => {

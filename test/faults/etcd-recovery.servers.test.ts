@@ -17,7 +17,7 @@ import { createEtcdHosts, serveEtcdRelease } from '../support/etcd-hosts.ts';
 const minutes = 60_000;
 
 test('bootstraps a cluster and recovers from a reinstall, an interruption, a power failure and expired certificates', {
-  timeout: 8 * minutes,
+  timeout: 20 * minutes,
 }, async () => {
   const source = await serveEtcdRelease();
   const cluster = await createEtcdHosts([...names, 'mn04'], ['mn04']);

@@ -9,11 +9,12 @@ import type { Emit } from '../engine/emit.ts';
 import { type CheckedRun, failForFaults } from '../engine/final-checks.ts';
 import type { HostPoolOptions, SharedHostPool } from '../engine/host-pool.ts';
 import type { RecapCounter } from '../engine/recap.ts';
+import { parseProbeResult } from '../engine/results.ts';
 import type { RecordOptions } from '../engine/undeclared/host-record.ts';
 import { createDeclarationTracker, type DeclarationTracker } from '../engine/undeclared/tracker.ts';
 import { createWriter } from '../engine/writer.ts';
 import type { Undeclared } from '../report/events.ts';
-import { keepDamagedRecord, recordsProbe, writeRecord } from '../resources/records/store.ts';
+import { keepDamagedRecord, markStarted, recordsProbe, writeRecord } from '../resources/records/store.ts';
 import type { SelectionFlags } from '../state/selection.ts';
 import type { Flags } from './flags.ts';
 import type { Hooks } from './hooks.ts';
@@ -59,10 +60,17 @@ export function openPlaybookRecords(run: RecordedRun, emit: Emit): PlaybookRecor
     check: run.flags.check,
     emit,
     read: (host) => probe.parse(outputs.get(host) ?? Buffer.alloc(0)),
-    async write(session, name, { entries, owner, isDamaged }) {
+    async write(session, name, { entries, waiting, owner, isDamaged }) {
       const writer = createWriter(session, [], () => {});
       if (isDamaged) await keepDamagedRecord(writer, 'playbooks', name);
-      await writeRecord(writer, 'playbooks', name, entries, owner);
+      await writeRecord(writer, 'playbooks', name, entries, owner, waiting);
+    },
+    waitingList: {
+      markStarted: (name, entries) => markStarted('playbooks', name, entries),
+      async readCounted(session, name) {
+        const [result] = await session.run([probe.script], { repeatable: true });
+        return parseProbeResult(probe, result, 'read').get(name)?.entries ?? [];
+      },
     },
   });
 

@@ -294,6 +294,8 @@ function createEnsureContext(run: RunState, target: ConnectedHost, execution: Ro
       run.probeCache.recordWrite(host, target.host.name);
     },
     recordSubjects: (items) => tracker?.beforeChange(target, items),
+    markStart: (resource) => tracker?.markStart(target, resource),
+    readStarts: () => tracker?.readStarts(target),
     afterApply: () => run.probeCache.recordWrite(host, target.host.name),
     applyQueue,
     changed,

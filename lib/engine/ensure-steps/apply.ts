@@ -2,6 +2,7 @@ import { runKeepingResult } from '../../connection/kept-result.ts';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { effectOf, type Outcome } from '../../resources/contract.ts';
 import { touchStamp } from '../../resources/handlers/watch.ts';
+import { lines } from '../../script/sh.ts';
 import { forResource } from '../fault-scope.ts';
 import { resourceTitle } from '../results.ts';
 import { during } from '../waiting.ts';
@@ -68,7 +69,10 @@ async function applyWithRetry(
 
   const stamp = notifies(call, item) ? touchStamp(resource) : undefined;
   const session = withProbeError(item, item.sent?.replay ?? context.session);
-  const prelude = item.rollback?.guard(stamp) ?? stamp;
+  const preludes = [item.rollback?.guard(stamp) ?? stamp, context.markStart?.(resource)].filter(
+    (each) => each !== undefined,
+  );
+  const prelude = preludes.length === 0 ? undefined : lines(...preludes);
   const writer = createWriter(session, probed, (what, line) => context.reportOutput(what, line), prelude);
   writer.reportChange = (change) => void (item.unforeseen ??= []).push(change);
   Object.assign(writer, runAccess(context, item));

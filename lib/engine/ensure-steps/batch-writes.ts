@@ -1,7 +1,7 @@
 // Sends the writes of consecutive resources in one round trip. Each resource then goes through its usual steps with the
 // stored results, so that its errors, output and events are those of a write of its own.
 
-import type { RunOptions, Session } from '../../connection/session.ts';
+import type { RunOptions, SequenceStep, Session } from '../../connection/session.ts';
 import { splitLines } from '../../connection/shell/splitter.ts';
 import { asKonvergeError, type KonvergeError } from '../../core/errors.ts';
 import { redact } from '../../core/secret.ts';
@@ -33,7 +33,7 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   const probes = [
     ...new Set([...earlier, ...selectToReprobe(call, last, true)].map(({ resource }) => resource.probe.script)),
   ];
-  const steps = writes.flatMap((write) => write.steps);
+  const steps = writes.flatMap((write) => listSteps(call, write));
   try {
     const commands = writes.flatMap((write) => write.commands);
     const postpones = listPostponed(commands).length > 0;
@@ -58,6 +58,12 @@ export async function sendBatch(call: EnsureCall, first: Item): Promise<void> {
   }
 }
 
+function listSteps({ context }: EnsureCall, { item, steps, commands }: Write): readonly SequenceStep[] {
+  const script = context.markStart?.(item.resource);
+  if (script === undefined) return steps;
+  return steps.flatMap((step) => (step === commands[0] ? [{ script, isCheck: true }, step] : step));
+}
+
 /** The host has confirmed only that these programs are up to date. Their notes and faults may depend on the writes. */
 function refreshPassedOver({ prior }: EnsureCall, writes: readonly Write[], probed: Answer['probed']): void {
   const confirmed = writes.flatMap(({ item, states }) => (item.sent === undefined ? [] : [...states.keys()]));
@@ -72,16 +78,19 @@ function refreshPassedOver({ prior }: EnsureCall, writes: readonly Write[], prob
   }
 }
 
-/** Without the batch's answer, only the states tell how far the host has got. Returns the first write that is not done. */
+/** Without the batch's answer, the record and the states tell how far the host has got. Returns the first write that is not done. */
 async function findFinishedWrites(
   { context, prior }: EnsureCall,
   writes: readonly Write[],
 ): Promise<Write | undefined> {
+  await context.readStarts?.();
   const probes = writes.map(({ item }) => item.resource.probe.script);
   const probed = await context.session.run(probes, { repeatable: true });
 
   const results: (readonly CommandResult[])[] = [];
   for (const [i, { item, commands }] of writes.entries()) {
+    // The host has not reached this write. An earlier one may still have brought its state.
+    if (context.markStart?.(item.resource) !== undefined) break;
     try {
       const state = parseProbeResult(item.resource.probe, probed[i], item.resource.id);
       if (item.resource.diff(state, prior).length > 0) {

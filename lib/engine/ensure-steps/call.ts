@@ -35,6 +35,10 @@ export interface EnsureContext {
   beforeApply(): Promise<void>;
   /** Adds what these resources keep present to the playbook's record on the host. */
   recordSubjects?(items: readonly Item[]): Promise<void> | undefined;
+  /** Returns the script that tells that record of the start of the resource's apply, if it needs one. */
+  markStart?(resource: AnyResource): Script | undefined;
+  /** Lets the record learn which applies have started, if their results are lost. */
+  readStarts?(): Promise<void> | undefined;
   afterApply(): void;
   /** Shared with the roles of other hosts that act on this one. */
   readonly applyQueue?: ApplyQueue;

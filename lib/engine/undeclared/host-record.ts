@@ -3,13 +3,15 @@ import type { Session } from '../../connection/session.ts';
 import { asKonvergeError, isHostError } from '../../core/errors.ts';
 import { omitUndefined } from '../../core/objects.ts';
 import { isAccepted } from '../../core/warning.ts';
+import { batchableOf } from '../../resources/batched-write.ts';
 import type { AnyResource, Probe, Subject } from '../../resources/contract.ts';
-import { type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
+import { entryKey, type RecordEntry, type StoredRecord, unreadableNoteId } from '../../resources/records/store.ts';
 import { keysCoveredBy, subjectKey, subjectsOf } from '../../resources/subjects/declared.ts';
 import { type Existence, existenceIn } from '../../resources/subjects/existence.ts';
 import { type Presence, unknown } from '../../resources/subjects/presence.ts';
 import { existenceProbe, presenceProbe } from '../../resources/subjects/removal.ts';
 import { takesOver } from '../../resources/subjects/takeovers.ts';
+import type { Script } from '../../script/sh.ts';
 import type { Emit } from '../emit.ts';
 import type { Item } from '../ensure-steps/call.ts';
 import { parseProbeResult } from '../results.ts';
@@ -38,10 +40,18 @@ export interface RecordOptions {
   /** Returns the records of all playbooks on a connected host, by name. */
   read(host: string): ReadonlyMap<string, StoredRecord>;
   write(session: Session, name: string, update: RecordUpdate): Promise<void>;
+  /** See lib/resources/records/waiting-list.ts. Records in memory have none. */
+  readonly waitingList?: {
+    markStarted(name: string, entries: readonly Entry[]): Script;
+    /** Returns the entries that count now. */
+    readCounted(session: Session, name: string): Promise<readonly RecordEntry[]>;
+  };
 }
 
 interface RecordUpdate {
   readonly entries: readonly Entry[];
+  /** Those of them that count only once their apply has started. */
+  readonly waiting: readonly Entry[];
   readonly owner: Owner;
   /** Whether the file that it replaces must be kept. */
   readonly isDamaged: boolean;
@@ -57,8 +67,10 @@ export class HostRecord {
   /** What the file holds. Undefined if it must be written in any case. */
   #written: Entries | undefined;
   #writeError: string | undefined;
-  /** The keys of the subjects whose apply has failed, and may have created them. */
-  readonly #failed = new Set<string>();
+  /** The entries of the host's waiting list, until their start is known. */
+  #waiting = new Map<string, Entry>();
+  /** The keys of the subjects whose apply has failed or lost its connection, and may have created them. */
+  readonly #unfinished = new Set<string>();
 
   constructor(host: string, session: Session, options: RecordOptions) {
     this.#session = session;
@@ -82,7 +94,37 @@ export class HostRecord {
     for (const entry of additions) pending.set(subjectKey(entry), entry);
 
     const isWritten = additions.every((entry) => isDeepStrictEqual(entry, this.#written?.get(subjectKey(entry))));
-    if (!isWritten && this.#writeError === undefined) await this.#write(new Map([...entries, ...pending]));
+    if (!isWritten && this.#writeError === undefined)
+      await this.#write(new Map([...entries, ...pending]), this.#selectWaiting(items));
+  }
+
+  /** The first item is applied at once. A resource that cannot join a batch may run no command, which would mark its start. */
+  #selectWaiting([first, ...later]: readonly Item[]): readonly Entry[] {
+    if (first === undefined || this.#options.waitingList === undefined) return [];
+    const keysOf = ({ resource }: Item): readonly string[] => subjectsOf(resource).map(subjectKey);
+    const keys = new Set(later.filter(({ resource }) => batchableOf(resource) !== undefined).flatMap(keysOf));
+    return [...keys.difference(new Set(keysOf(first))).difference(this.#unfinished)]
+      .flatMap((key) => this.declarations.pending.get(key) ?? [])
+      .filter(({ origin }) => origin === 'created');
+  }
+
+  /** Returns the script that must precede the first command of the resource's apply, if it needs one. */
+  markStart(resource: AnyResource): Script | undefined {
+    if (this.#waiting.size === 0) return undefined;
+    const entries = subjectsOf(resource).flatMap((subject) => this.#waiting.get(subjectKey(subject)) ?? []);
+    return entries.length === 0 ? undefined : this.#options.waitingList?.markStarted(recordName(this.#owner), entries);
+  }
+
+  /** For a batch without an answer. What its writes have created must not count as found when they are repeated. */
+  async readStarts(): Promise<void> {
+    if (this.#waiting.size === 0) return;
+    const counted = await this.#options.waitingList?.readCounted(this.#session, recordName(this.#owner));
+    const started = new Set(counted?.map(entryKey));
+    for (const [key, entry] of this.#waiting) {
+      if (!started.has(entryKey(entry))) continue;
+      this.#waiting.delete(key);
+      this.#unfinished.add(key);
+    }
   }
 
   /** Probes only the subjects about which the current state of their resource does not tell. */
@@ -108,7 +150,7 @@ export class HostRecord {
   #reopenOrigin(resource: AnyResource): void {
     const { pending } = this.declarations;
     if (pending.size === 0) return;
-    for (const key of subjectsOf(resource).map(subjectKey)) if (!this.#failed.has(key)) pending.delete(key);
+    for (const key of subjectsOf(resource).map(subjectKey)) if (!this.#unfinished.has(key)) pending.delete(key);
   }
 
   /** A killed run may have recorded a user before an earlier resource has created the group of that name. */
@@ -123,12 +165,14 @@ export class HostRecord {
   /** A resource that needs no change has found its subjects on the host. */
   declare(resource: AnyResource, declarer: Declarer, isUnchanged: boolean): void {
     if (isUnchanged) this.#reopenOrigin(resource);
+    else if (this.#waiting.size > 0)
+      for (const subject of subjectsOf(resource)) this.#waiting.delete(subjectKey(subject));
     const state = isUnchanged ? 'present' : 'unknown';
     this.declarations.declare(resource, declarer, (subject) => this.#findOrigin(subject, { state }));
   }
 
   noteFailure(resource: AnyResource): void {
-    for (const subject of subjectsOf(resource)) this.#failed.add(subjectKey(subject));
+    for (const subject of subjectsOf(resource)) this.#unfinished.add(subjectKey(subject));
   }
 
   /** Returns what a complete run has not declared, and is still on the host. Forgets what is gone. */
@@ -161,12 +205,12 @@ export class HostRecord {
     for (const { entry, presence } of await this.#probe(unconfirmed, existenceProbe)) {
       const key = subjectKey(entry);
       // The run has not reported its resource, so an earlier one may have brought it.
-      const isInDoubt = presence.state === 'present' && !this.#failed.has(key);
+      const isInDoubt = presence.state === 'present' && !this.#unfinished.has(key);
       const { origin: _origin, foundGroup: _foundGroup, ...withoutOrigin } = entry;
       if (presence.state !== 'absent') entries.set(key, isInDoubt ? withoutOrigin : entry);
     }
 
-    if (!isDeepStrictEqual(entries, this.#written)) await this.#write(new Map(entries));
+    if (this.#waiting.size > 0 || !isDeepStrictEqual(entries, this.#written)) await this.#write(new Map(entries));
     if (this.#writeError !== undefined)
       this.#note('record-not-written', `cannot record what the playbook declares on this host: ${this.#writeError}`);
   }
@@ -217,13 +261,18 @@ export class HostRecord {
     });
   }
 
-  async #write(entries: Entries): Promise<void> {
+  async #write(entries: Entries, waiting: readonly Entry[] = []): Promise<void> {
     if (this.#options.check || this.#record.status === 'newer') return;
     const update = { owner: this.#owner, isDamaged: this.#written === undefined && this.#record.status === 'damaged' };
     try {
-      await this.#options.write(this.#session, recordName(this.#owner), { ...update, entries: [...entries.values()] });
+      await this.#options.write(this.#session, recordName(this.#owner), {
+        ...update,
+        entries: [...entries.values()],
+        waiting,
+      });
+      this.#waiting = toEntries(waiting);
       for (const name of this.#written === undefined ? this.#record.predecessors : [])
-        await this.#options.write(this.#session, name, { ...update, entries: [] });
+        await this.#options.write(this.#session, name, { ...update, entries: [], waiting: [] });
       this.#written = entries;
       this.#writeError = undefined;
     } catch (error) {

@@ -5,6 +5,7 @@ import type { RoleContext } from '../../play/role.ts';
 import type { ResourceStatus } from '../../report/events.ts';
 import type { AnyResource } from '../../resources/contract.ts';
 import { traitsOf } from '../../resources/traits.ts';
+import type { Script } from '../../script/sh.ts';
 import type { Item } from '../ensure-steps/call.ts';
 import type { FailureLog } from '../failures.ts';
 import type { ConnectedHost } from '../host-pool.ts';
@@ -24,6 +25,8 @@ export interface RoleTracker {
   observe(context: RoleContext): RoleContext;
   /** Called before an apply, with its item and those that may be written in one batch with it. */
   beforeChange(target: ConnectedHost, items: readonly Item[]): Promise<void>;
+  markStart(target: ConnectedHost, resource: AnyResource): Script | undefined;
+  readStarts(target: ConnectedHost): Promise<void>;
   report(target: ConnectedHost, resource: AnyResource, status: ResourceStatus): void;
 }
 
@@ -71,6 +74,8 @@ function trackRole(
       const recorded = items.filter(({ resource }) => !mayStay(resource));
       if (isRecorded(target)) await record.writeAhead(recorded, declarer);
     },
+    markStart: (target, resource) => recordOf(target).markStart(resource),
+    readStarts: (target) => recordOf(target).readStarts(),
     report(target, resource, status) {
       const { declarations } = recordOf(target);
       const isOwn = isRecorded(target) && !mayStay(resource);

@@ -8,6 +8,7 @@ import { type Script, sh } from '../../script/sh.ts';
 import { createUserStateDir, rootStateDir, statePath } from '../../script/state-dir.ts';
 import type { Probe, Writer } from '../contract.ts';
 import { withQuery } from '../query.ts';
+import { appendStarted, omitWaiting, printWaitingList, replaceWaitingList, waitingListHeader } from './waiting-list.ts';
 
 /** Type and name identify an entry. No field may hold a secret or a file's content. */
 export interface RecordEntry {
@@ -40,6 +41,7 @@ const maxRecordBytes = 8 * 1024 * 1024;
 const maxIntactEntries = 100_000;
 
 export const recordsDir = (folder: RecordFolder): string => `${rootStateDir}/records/${folder}`;
+const pathOf = (folder: RecordFolder, file: string): Script => statePath(`${recordsDir(folder)}/${file}`);
 export const entryKey = ({ type, name }: RecordEntry): string => `${type} ${name}`;
 
 // Fields that a later release adds to an entry are kept.
@@ -85,7 +87,9 @@ export const recordsProbe = (folder: RecordFolder): Probe<ReadonlyMap<string, St
       script: named(
         'records',
         sh`for record in ${statePath(recordsDir(folder))}/*.json; do
-  [ ! -f "$record" ] || { printf '\036record %s\n' "$record"; head -c ${maxRecordBytes} "$record" 2>/dev/null || :; }
+  [ -f "$record" ] || continue
+  printf '\036record %s\n' "$record"; head -c ${maxRecordBytes} "$record" 2>/dev/null || :
+  ${printWaitingList(maxRecordBytes)}
 done`,
       ),
       parse: parseRecords,
@@ -98,14 +102,16 @@ function parseRecords(out: Buffer): ReadonlyMap<string, StoredRecord> {
     files.map((text) => {
       const [path = ''] = text.split('\n', 1);
       const name = path.slice(path.lastIndexOf('/') + 1, -'.json'.length);
-      return [name, { ...parseRecord(path, text.slice(path.length)), path }];
+      const [json = '', waitingList = ''] = text.slice(path.length).split(waitingListHeader);
+      const record = parseRecord(path, json);
+      return [name, { ...record, entries: omitWaiting(record.entries, waitingList), path }];
     }),
   );
 }
 
 /** Gives a damaged record the second name NAME.damaged, before it is replaced. An earlier copy stays. @throws CommandFailed */
 export async function keepDamagedRecord(host: Pick<Writer, 'run'>, folder: RecordFolder, name: string): Promise<void> {
-  const script = sh`record=${statePath(`${recordsDir(folder)}/${name}.json`)}
+  const script = sh`record=${pathOf(folder, `${name}.json`)}
 [ -f "$record" ] || exit 0
 copy=\${record%.json}.damaged
 while [ -e "$copy" ] || [ -h "$copy" ]; do copy=$copy~; done
@@ -113,26 +119,44 @@ ln "$record" "$copy" 2>/dev/null || cp -p "$record" "$copy"`;
   await host.run(script, { what: `keep the damaged record ${name}` });
 }
 
-/** Replaces the record atomically, or removes it if there are no entries. @throws CommandFailed */
+/**
+ * Replaces the record atomically, or removes it if there are no entries.
+ * @param waiting - those of the entries that count only after `markStarted`
+ * @throws CommandFailed
+ */
 export async function writeRecord(
   host: Pick<Writer, 'run'>,
   folder: RecordFolder,
   name: string,
   entries: readonly RecordEntry[],
   owner?: object,
+  waiting: readonly RecordEntry[] = [],
 ): Promise<void> {
-  const path = statePath(`${recordsDir(folder)}/${name}.json`);
+  const path = pathOf(folder, `${name}.json`);
   const what = `write the record ${name}`;
   const stdin = Buffer.from(formatRecord(entries, owner));
-  if (entries.length === 0) await host.run(sh`rm -f ${path}`, { what });
-  else await host.run(replaceScript(folder, path, stdin.length), { what, stdin });
+  if (entries.length === 0)
+    await host.run(sh`record=${path}; rm -f "$record" || exit; ${replaceWaitingList([])}`, { what });
+  else await host.run(replaceScript(folder, path, stdin.length, waiting), { what, stdin });
 }
 
+/** Returns the script that precedes the apply of waiting entries. */
+export const markStarted = (folder: RecordFolder, name: string, entries: readonly RecordEntry[]): Script =>
+  appendStarted(pathOf(folder, `${name}.waiting`), entries);
+
 /** The size is compared because the input of a killed run ends early. Other users need access to root's state directory. */
-const replaceScript = (folder: RecordFolder, path: Script, size: number): Script => sh`record=${path}
+const replaceScript = (
+  folder: RecordFolder,
+  path: Script,
+  size: number,
+  waiting: readonly RecordEntry[],
+): Script => sh`record=${path}
 ${createUserStateDir} && (umask 022; mkdir -p ${statePath(rootStateDir)}) || exit
 umask 077
 mkdir -p ${statePath(recordsDir(folder))} && { [ ! -d "$record" ] || rmdir "$record"; } || exit
-cat >"$record.new" && [ "$(wc -c <"$record.new")" -eq ${size} ] && sync -d "$record.new" && mv -f "$record.new" "$record" && exit
+cat >"$record.new" && [ "$(wc -c <"$record.new")" -eq ${size} ] && sync -d "$record.new" && mv -f "$record.new" "$record" && {
+  ${replaceWaitingList(waiting)}
+  exit 0
+}
 rm -f "$record.new"
 exit 1`;

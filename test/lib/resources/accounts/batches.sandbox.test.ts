@@ -2,7 +2,7 @@
 
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { HostSession } from '../../../../lib/connection/host-session.ts';
-import { interrupted } from '../../../../lib/core/errors.ts';
+import { connectionLost, interrupted } from '../../../../lib/core/errors.ts';
 import * as k from '../../../../lib/index.ts';
 import { getFinalChecks } from '../../../../lib/resources/final-checks.ts';
 import { publicKey } from '../../../support/public-key.ts';
@@ -109,14 +109,14 @@ it.each(Object.entries(scenarios))('%s', async (_, { prepare = sh`:`, resources,
   expect(batched.log.at(-1).message).toBe(error);
 });
 
-/** Returns a function that runs a role. With `steps`, the host gets no further command after so many steps of a batch. */
+/** Returns a function that runs a role. With `steps`, its first batch ends after so many, by a kill or a lost connection. */
 async function playbookOn(host: Machine) {
   await host.sh(sh`mkdir -p ${records}; mount -t tmpfs tmpfs ${records}`);
   const session = batchingSession(host);
   const run = await createProject();
   onTestFinished(() => void vi.restoreAllMocks());
 
-  return (resources: readonly k.AnyResource[], steps?: number) => {
+  return (resources: readonly k.AnyResource[], steps?: number, isLost = false) => {
     let isKilled = false;
     vi.spyOn(HostSession.prototype, 'lock').mockResolvedValue();
     vi.spyOn(HostSession.prototype, 'run').mockImplementation((...args) =>
@@ -125,6 +125,7 @@ async function playbookOn(host: Machine) {
     if (steps !== undefined)
       vi.spyOn(HostSession.prototype, 'runSequence').mockImplementationOnce(async (all) => {
         await session.runSequence?.(all.slice(0, steps), []);
+        if (isLost) throw connectionLost('lost');
         isKilled = true;
         throw interrupted('killed');
       });
@@ -173,6 +174,26 @@ it.each([1, 3, 4, 9])('a run that is killed after %i steps of a batch can be rep
   ]);
 });
 
+it('does not claim what somebody creates after a run was killed before its turn', async () => {
+  const host = await machine();
+  const run = await playbookOn(host);
+  const declare = () => names.map((name) => user(name));
+  await expect(run(declare(), 1)).rejects.toThrow('killed');
+  expect(await host.sh(sh`ls /home`)).toBe('al');
+
+  await host.sh(sh`useradd -m cy`);
+  expect(await run(declare())).toMatchObject({ exitCode: 0 });
+  expect(await readOrigins(host)).toEqual(['user al created', 'user bo created', 'user cy found']);
+});
+
+it('claims a user whose commands a lost connection has interrupted', async () => {
+  const host = await machine();
+  const run = await playbookOn(host);
+  // The steps are al's useradd, and bo's check, mark and useradd.
+  expect(await run([user('al'), user('bo', { passwordHash: hash })], 4, true)).toMatchObject({ exitCode: 0 });
+  expect(await readOrigins(host)).toEqual(['user al created', 'user bo created']);
+});
+
 it('keys that are up to date have the faults that an earlier write of the batch has caused', async () => {
   const host = await machine();
   await host.sh(sh`mkdir /run/sshd; chmod 755 /home; ssh-keygen -q -t ed25519 -N '' -f /srv/host
@@ -196,7 +217,7 @@ it('records the group of a user whom a killed run has only announced', async () 
   const host = await machine();
   const run = await playbookOn(host);
   const declare = () => [group('al'), group('bo'), user('al')];
-  expect(await run(declare(), 1)).toMatchObject({ failures: [{ error: { message: 'killed' } }] });
+  await expect(run(declare(), 1)).rejects.toThrow('killed');
   expect(await readOrigins(host)).toEqual(['user al created']);
 
   expect(await run(declare())).toMatchObject({ exitCode: 0 });

@@ -12,11 +12,26 @@ export async function expectChanges(host: Machine, resource: AnyResource, change
   expect(await host.check(resource)).toEqual([]);
 }
 
-/** Counts a step, and kills the process group of the apply at the chosen one. */
-const countStep = `if [ "$KILL_AT" ]; then
+/**
+ * Returns a directory for PATH, in which each start of one of the programs counts as a step in `$MEMORY/steps`. From step
+ * `$KILL_AT` on, `action` runs before the program. By default it kills the process group.
+ */
+export async function countSteps(host: Machine, programs: readonly string[], action = 'kill -KILL 0'): Promise<string> {
+  const bin = join(host.memory, 'counting');
+  await rm(bin, { recursive: true, force: true });
+  await mkdir(bin);
+  for (const path of programs) {
+    const script = `#!/bin/sh
+if [ "$KILL_AT" ]; then
   echo >>"$MEMORY/steps"
-  [ "$(/usr/bin/wc -l <"$MEMORY/steps")" -ne "$KILL_AT" ] || kill -KILL 0
-fi`;
+  [ "$(/usr/bin/wc -l <"$MEMORY/steps")" -lt "$KILL_AT" ] || { ${action}; }
+fi
+exec ${path} "$@"
+`;
+    await writeFile(join(bin, path.split('/').at(-1) ?? ''), script, { mode: 0o755 });
+  }
+  return bin;
+}
 
 interface Interruption {
   /** The programs, by absolute path, before each start of which the apply is killed. */
@@ -33,13 +48,7 @@ export async function killAtEachStep(
   resource: AnyResource,
   { programs, reset, verify }: Interruption,
 ): Promise<number> {
-  const bin = join(host.memory, 'counting');
-  await rm(bin, { recursive: true, force: true });
-  await mkdir(bin);
-  for (const path of programs) {
-    const script = `#!/bin/sh\n${countStep}\nexec ${path} "$@"\n`;
-    await writeFile(join(bin, path.split('/').at(-1) ?? ''), script, { mode: 0o755 });
-  }
+  const bin = await countSteps(host, programs);
   const { path = [], env, wrap = [] } = host.environment;
   for (let step = 1; ; step++) {
     await reset();

@@ -1,6 +1,6 @@
 import { type KonvergeError, refused } from '../../core/errors.ts';
 import { type Fault, fault } from '../../core/faults.ts';
-import { getAtPath } from '../../core/objects.ts';
+import { getAtPath, isPlainMap } from '../../core/objects.ts';
 import { joinProbes } from '../../script/joined-probes.ts';
 import { type Script, sh } from '../../script/sh.ts';
 import { extendBatchable, withBatchChanges } from '../batched-write.ts';
@@ -70,15 +70,22 @@ function buildTimer(name: string, options: TimerOptions): Combined {
   const isRescheduled = (state: readonly unknown[], prior: PriorChanges): boolean =>
     getAtPath(state.at(-1), ['sub']) === 'elapsed' || changesTimer(state, prior);
 
+  // A file without [Install] cannot be enabled, but the one that replaces it can.
+  const withNewFile = (state: readonly unknown[], prior: PriorChanges): readonly unknown[] => {
+    const last = state.at(-1);
+    const isStatic = isPlainMap(last) && last['file'] === 'static';
+    return isStatic && changesTimer(state, prior) ? state.with(-1, { ...last, file: 'disabled' }) : state;
+  };
+
   const scheduled = extendBatchable(job, {
     diff: (state, prior) => [
-      ...job.diff(state, prior),
+      ...job.diff(withNewFile(state, prior), prior),
       ...(every !== undefined && changesTimer(state, prior) ? [dueRun(every)] : []),
     ],
     async apply(host, state, prior) {
       if (user !== undefined || shell !== undefined) await checkRunnable(host, options);
 
-      const write = (): Promise<void> => job.apply(host, state, prior);
+      const write = (): Promise<void> => job.apply(host, withNewFile(state, prior), prior);
       await (isRescheduled(state, prior) ? reschedule(host, timerUnit.id, onCalendar, write) : write());
     },
   });

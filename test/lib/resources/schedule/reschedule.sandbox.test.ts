@@ -44,6 +44,15 @@ test.each([
   expect(await countRuns(host)).toBe(0);
 });
 
+test('a timer that replaces one without [Install] is enabled in the same run', async () => {
+  const host = await startHost();
+  await host.sh(sh`cd /etc/systemd/system
+printf '[Service]\nExecStart=/bin/true\n' >job.service; printf '[Timer]\nOnCalendar=yearly\n' >job.timer; systemctl daemon-reload`);
+  await host.ensure(timer('job', { run, onCalendar: never }));
+
+  expect(await describeTimer(host)).toBe('waiting\nenabled');
+});
+
 test('a new time does not run a job that has run before, and a new interval lists the run that is due', async () => {
   const host = await startHost();
   await host.ensure(timer('job', { run: sh`echo ran >/run/before`, onCalendar: '*:*:0/3', persistent: false }));

@@ -18,7 +18,7 @@ export interface OtherTable {
 }
 
 /** A var is shared if at least this many roles have the same rows for it. */
-const minimumRoles = 3;
+const minimumRoles = 2;
 
 const topLevelName = ({ names: [name = ''] }: Row): string => /^(?:\{.*?\}|[^.[]*)/.exec(name)?.[0] ?? name;
 

@@ -7,13 +7,13 @@ const port = z.int().describe('of the API');
 const etcd = z.object({ dir: z.string() }).optional();
 const rowsOf = (shape: z.ZodRawShape) => varRows(z.object(shape));
 const shared = findSharedVars([
-  ...Array.from({ length: 3 }, () => rowsOf({ port, etcd })),
-  ...Array.from({ length: 2 }, () => rowsOf({ rare: z.string() })),
+  ...Array.from({ length: 2 }, () => rowsOf({ port, etcd })),
+  rowsOf({ rare: z.string() }),
 ]);
 
 const tables = [{ label: '[Shared vars](x.md)', vars: shared }];
 
-it('a var is shared from three roles on', () => {
+it('a var is shared from two roles on', () => {
   expect(shared.map(({ name }) => name)).toEqual(['etcd', 'port']);
 });
 

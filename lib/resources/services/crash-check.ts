@@ -85,13 +85,14 @@ age=$((now - $(date -d "$(property ExecMainStartTimestamp)" +%s 2>/dev/null || e
 
 /**
  * For a probe, which has the properties of all its units in `$shown`. Prints `looping ID=yes` for a unit that is only
- * between two crashes. It waits only for one that systemd has restarted several times, and just now.
+ * between two crashes, or has crashed since `$shown` was read. It waits only for one that systemd has restarted several times, and just now.
  */
 export const printRestartLoops = (units: readonly string[]): Script => sh`case $shown in *NRestarts=[1-9]*)
   property() { systemctl show --value -p "$1" -- "$unit"; }
   for unit in ${units}; do
     seen=$(property NRestarts)
-    [ "\${seen:-0}" -ge 2 ] && [ "$(property SubState)" = running ] || continue
+    [ "\${seen:-0}" -ge 2 ] || continue
+    case $(property SubState) in running | auto-restart*) ;; *) continue ;; esac
     if ${restartsWithoutFailure}; then continue; fi
     ${awaitAge(settleSeconds)}
     [ "$(property NRestarts) $(property SubState)" = "$seen running" ] || echo "looping $(property Id)=yes"

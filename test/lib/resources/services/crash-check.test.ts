@@ -1,0 +1,16 @@
+import { expect, test } from 'vitest';
+import { sh } from '../../../../lib/index.ts';
+import { printRestartLoops } from '../../../../lib/resources/services/crash-check.ts';
+import { runOn } from '../../../support/resource-harness.ts';
+
+test.each([
+  ['auto-restart', 'looping app.service=yes\n'],
+  ['running', ''],
+  ['dead', ''],
+])('a restarted unit that is %s just after the probe has seen it up (systemctl is a stub)', async (state, expected) => {
+  const script = sh`shown=NRestarts=2
+systemctl() { case $4 in NRestarts) echo 2 ;; SubState) echo ${state} ;; Id) echo app.service ;; *) echo 2020-01-01 ;; esac; }
+timeout() { :; }
+${printRestartLoops(['app'])}`;
+  expect((await runOn('dash', script)).stdout.toString()).toBe(expected);
+});

@@ -6,7 +6,6 @@ import { asKonvergeError, badInput, KonvergeError } from '../core/errors.ts';
 import { reportFault } from '../core/faults.ts';
 import { withPlaceholders } from '../core/pins.ts';
 import { currentRun } from '../core/run.ts';
-import { closest } from '../core/suggest.ts';
 import { warn } from '../core/warning.ts';
 import { validateBatchSteps } from '../engine/batch-step.ts';
 import { type HostStep, type PreparedPlay, preparePlays } from '../engine/prepare.ts';
@@ -17,7 +16,7 @@ import { getValidationState } from '../inventory/problems.ts';
 import type { Host } from '../inventory/types.ts';
 import { findUnknownState, getUndecrypted } from '../inventory/unknown-vars.ts';
 import { type DecidedVars, isSameDecision, withDecidedVars } from '../play/decided-vars.ts';
-import type { Play, Playbook } from '../play/play.ts';
+import type { Playbook } from '../play/play.ts';
 import type { Stage } from '../play/stages.ts';
 import { combineViews, printToStderr, type View } from '../report/index.ts';
 import { compareReaders } from '../secrets/reader-notes.ts';
@@ -51,11 +50,12 @@ import {
   readVarsArguments,
   resolveLimit,
 } from './inventory.ts';
-import { collectTags, formatListing, formatVarsListing } from './listing.ts';
+import { formatListing, formatVarsListing } from './listing.ts';
 import { findProjectRoot, isPackaged } from './program.ts';
 import { requireConfirmation } from './prompts.ts';
 import { createFileViews, type PreparedRun, runPlaybook } from './run-playbook.ts';
 import { allowsStages, runInStages } from './stages.ts';
+import { validateTags } from './validate-tags.ts';
 
 export interface RunRequest<G extends string, V> {
   readonly definition: PlaybookWithFlags<G, V>;
@@ -386,22 +386,4 @@ function formatValidationSummary(plays: readonly PreparedPlay[], isComplete: boo
   const lacking = [...(isComplete ? [] : ['facts']), ...(getUndecrypted().isPresent ? ['encrypted value'] : [])];
   const extent = lacking.length === 0 ? '' : ` as far as they need no ${lacking.join(' or ')}`;
   return `${formatCount(roles.size, 'role')} for ${formatCount(hosts.size, 'host')}: vars and templates are valid${extent}. No host was contacted.${partial.size === 0 ? '' : limit}`;
-}
-
-/** Returns the tags of `--tags` that only the program of a step can have. @throws BadInput if there is no such step */
-function validateTags<V>(selection: SelectionFlags, plays: readonly Play<V>[]): readonly string[] {
-  const known = [
-    ...new Set([...plays.flatMap(collectTags), 'all', 'always', 'never', 'tagged', 'untagged']),
-  ].toSorted();
-  if (plays.some(({ steps }) => steps.some(({ acceptsAnyTag }) => acceptsAnyTag)))
-    return selection.tags.filter((tag) => !known.includes(tag));
-
-  for (const tag of [...selection.tags, ...selection.skipTags]) {
-    if (known.includes(tag)) continue;
-    const suggestion = closest(tag, known);
-    throw badInput(`unknown tag '${tag}'`, {
-      fix: `${suggestion === undefined ? '' : `did you mean '${suggestion}'? `}known tags: ${known.join(', ')}`,
-    });
-  }
-  return [];
 }

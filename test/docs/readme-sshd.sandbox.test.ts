@@ -41,6 +41,6 @@ it("the README's setting of sshd fails with the output that it shows", async () 
 KONVERGE_TYPE_CHECK=0 ${process.execPath} ${join(root, 'dist/program.js')} site 2>&1 || echo "exit $?"`);
 
   expect(output).toMatch(/^exit 2$/m);
-  expect(shown, output).toContain('sshd-setting-ignored');
+  expect(shown).toContain('sshd-setting-ignored');
   expect(joinLines(output)).toContain(joinLines(shown));
 }, 180_000);

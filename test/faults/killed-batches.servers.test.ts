@@ -52,7 +52,7 @@ async function open(kind: Kind) {
   return { observe, reset, addOld: () => host.sh(kind.addOld), run, readResult };
 }
 
-test.for(Object.entries(kinds))(`%s, with seed ${seed}`, async ([_, kind]) => {
+test.for(Object.entries(kinds))(`%s, with seed ${seed}`, async ([, kind]) => {
   const { observe, reset, addOld, run, readResult } = await open(kind);
   await reset();
   await addOld();

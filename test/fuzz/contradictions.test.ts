@@ -60,8 +60,9 @@ test.each([
   ['jsonKeys', (name) => jsonKeys('/etc/app', { values: { [name]: 1 } })],
 ])('comparing each pair of many %s resources runs each edit once', (_, declare) => {
   const claims = Array.from({ length: 20 }, (__, i) =>
-    withClaim(declare(`key${i + 10}`), ({ edit }) => ({ edit: vi.fn(edit) })),
+    withClaim(declare(`key${i + 10}`), ({ edit }) => ({ edit: vi.fn<(text: string) => string>(edit) })),
   );
-  for (const a of claims) for (const b of claims) if (a !== b) expect(compareClaims(a, b)).toBe('shared');
+  for (const [i, a] of claims.entries())
+    for (const b of claims.toSpliced(i, 1)) expect(compareClaims(a, b)).toBe('shared');
   for (const each of claims) expect(each.get('/etc/app').edit).toHaveBeenCalledOnce();
 });

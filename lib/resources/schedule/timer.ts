@@ -74,7 +74,7 @@ function buildTimer(name: string, options: TimerOptions): Combined {
   const withNewFile = (state: readonly unknown[], prior: PriorChanges): readonly unknown[] => {
     const last = state.at(-1);
     const isStatic = isPlainMap(last) && last['file'] === 'static';
-    return isStatic && changesTimer(state, prior) ? state.with(-1, { ...last, file: 'disabled' }) : state;
+    return isStatic && changesTimer(state, prior) ? [...state.slice(0, -1), { ...last, file: 'disabled' }] : state;
   };
 
   const scheduled = extendBatchable(job, {

@@ -16,7 +16,7 @@ test.each([
   await box.stub('curl', `case "$*" in */readyz) exit ${code} ;; esac; exit 7`);
   await box.stub('kubectl', 'echo kubectl was asked >&2; exit 1');
   const { hosts } = await loadFixture();
-  const probe = calicoDefault.probe(hosts[0] ?? expect.unreachable()) ?? expect.unreachable();
+  const probe = calicoDefault.probe(hosts[0]);
   const { stdout } = await runOn('dash', probe.script, box.environment);
   expect(probe.parse(stdout)).toEqual({ problem: expect.stringContaining(problem) });
 });

@@ -56,7 +56,7 @@ export async function playbookOn(host: Machine, programs: readonly string[]) {
     if (kill !== undefined) {
       while (!existsSync(reached)) {
         const errors = await Promise.race([running, sleep(10)]);
-        if (errors !== undefined) throw new Error(`the run has ended before step ${step}: ${errors}`);
+        if (errors !== undefined) throw new Error(`the run has ended before step ${step}: ${errors.join(', ')}`);
       }
       await kill.atStep();
       controller.beginBatchesWith(sh`:`);
@@ -71,7 +71,7 @@ export async function playbookOn(host: Machine, programs: readonly string[]) {
 function interceptSessions({ environment: { wrap = [] } }: Machine) {
   const { dialLocal, spawnLocalProgram } = localTransport;
   const { sendBatch } = batchWrites;
-  const { run, close } = HostSession.prototype;
+  const [run, close] = [Reflect.get(HostSession.prototype, 'run'), Reflect.get(HostSession.prototype, 'close')];
   const killed = new WeakMap<HostSession, Promise<unknown>>();
   const closing: Promise<unknown>[] = [];
   let isInBatch = false;

@@ -18,7 +18,7 @@ const names = ['al', 'bo', 'cy'];
 const keys = (name: string, options = {}) => k.authorizedKeys(name, [publicKey(name)], options);
 const withKey = (name: string, options = {}) => [user(name, options), keys(name)];
 const records = '/var/lib/konverge/records/playbooks';
-const hash = '$6$salt$hash';
+const hash = '$6$salt$xdLuw21n.5WciQUUpHTTPfR6QwS..Z1Q/4xGfiyYa51WSQktzSXYXSk2zBp.Is5r9WiXrGqRmHpEG0iG0HaSk.';
 
 const printState = sh`cat /etc/passwd /etc/group; cut -d : -f 1,2,4- /etc/shadow
 find /home /srv -mindepth 1 -printf '%p %m %u:%g\n' | sort; grep -r ssh-ed25519 /home /srv | sort`;

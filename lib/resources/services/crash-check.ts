@@ -92,7 +92,7 @@ export const printRestartLoops = (units: readonly string[]): Script => sh`case $
   for unit in ${units}; do
     seen=$(property NRestarts)
     [ "\${seen:-0}" -ge 2 ] || continue
-    case $(property SubState) in running | auto-restart*) ;; *) continue ;; esac
+    case $(property SubState) in running) ;; auto-restart*) [ "$(property Result)" != success ] || continue ;; *) continue ;; esac
     if ${restartsWithoutFailure}; then continue; fi
     ${awaitAge(settleSeconds)}
     [ "$(property NRestarts) $(property SubState)" = "$seen running" ] || echo "looping $(property Id)=yes"

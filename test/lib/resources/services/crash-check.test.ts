@@ -4,13 +4,17 @@ import { printRestartLoops } from '../../../../lib/resources/services/crash-chec
 import { runOn } from '../../../support/resource-harness.ts';
 
 test.each([
-  ['auto-restart', 'looping app.service=yes\n'],
-  ['running', ''],
-  ['dead', ''],
-])('a restarted unit that is %s just after the probe has seen it up (systemctl is a stub)', async (state, expected) => {
-  const script = sh`shown=NRestarts=2
-systemctl() { case $4 in NRestarts) echo 2 ;; SubState) echo ${state} ;; Id) echo app.service ;; *) echo 2020-01-01 ;; esac; }
+  ['auto-restart', 'exit-code', 'looping app.service=yes\n'],
+  ['auto-restart', 'success', ''],
+  ['running', 'success', ''],
+  ['dead', 'success', ''],
+])(
+  'a restarted unit that is %s with the result %s, and has no journal (systemctl is a stub)',
+  async (state, result, expected) => {
+    const script = sh`shown=NRestarts=2
+systemctl() { case $4 in NRestarts) echo 2 ;; SubState) echo ${state} ;; Result) echo ${result} ;; Id) echo app.service ;; *) echo 2020-01-01 ;; esac; }
 timeout() { :; }
 ${printRestartLoops(['app'])}`;
-  expect((await runOn('dash', script)).stdout.toString()).toBe(expected);
-});
+    expect((await runOn('dash', script)).stdout.toString()).toBe(expected);
+  },
+);

@@ -29,15 +29,18 @@ export interface JournalRecorder {
   end(): boolean;
 }
 
-/** Writes the journal of a run. If it cannot be written, the run continues with one warning. */
+/**
+ * Writes the journal of a run. If it cannot be written, the run continues with one warning. A role that `--resume` repeats
+ * may undo the work of later ones, as when it stops a service that they start, so those do not count as completed either.
+ */
 export function createJournalRecorder(plays: readonly PreparedPlay[], options: RecorderOptions): JournalRecorder {
   const salt = options.resumed?.run.salt ?? createSalt();
   const pendingRoles = listPendingRoles(plays, options, salt);
   const currentRoles = new Map<string, string>();
   const skipped = new Set<string>();
   const isSkipped = ({ play, role }: CompletedRole): boolean => skipped.has(JSON.stringify([play, role]));
-  /** The roles that have ended with a fault that may still fail their host. `--resume` must then repeat them. */
-  let unconfirmed: readonly CompletedRole[] = [];
+  /** By host, the roles that have ended with a fault that may still fail their host, and all after them. */
+  const unconfirmed = new Map<string, CompletedRole[]>();
   /** The other roles that have ended, by host. A final check may still find a fault, such as a service that has crashed. */
   const recorded = new Map<string, CompletedRole[]>();
   let journal: Journal | undefined;
@@ -57,10 +60,12 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
       if (event.type === 'host-failed') {
         const unverified = listUnverifiedRoles(event.host);
-        const failed = recorded.get(event.host)?.filter(({ role }) => unverified.has(role)) ?? [];
+        const ended = recorded.get(event.host) ?? [];
+        const first = ended.findIndex(({ role }) => unverified.has(role));
+        const failed = first < 0 ? [] : ended.splice(first);
         for (const each of failed) tryWrite(() => journal?.withdraw(each));
-        pendingRoles.get(event.host)?.unshift(...failed, ...unconfirmed.filter(({ host }) => host === event.host));
-        unconfirmed = unconfirmed.filter(({ host }) => host !== event.host);
+        pendingRoles.get(event.host)?.unshift(...failed, ...(unconfirmed.get(event.host) ?? []));
+        unconfirmed.delete(event.host);
       }
       if (event.type !== 'role-end') return;
       currentRoles.delete(event.host);
@@ -68,7 +73,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       const index = pending.findIndex(({ play, role }) => play === event.play && role === event.role);
       const [completed] = index < 0 ? [] : pending.splice(index, 1);
       if (completed === undefined) return;
-      if (hasOpenFault(event.host, event.role)) unconfirmed = [...unconfirmed, completed];
+      if (unconfirmed.has(event.host) || hasOpenFault(event.host, event.role))
+        unconfirmed.getOrInsertComputed(event.host, () => []).push(completed);
       else {
         recorded.getOrInsertComputed(event.host, () => []).push(completed);
         tryWrite(() => journal?.add(completed));
@@ -84,7 +90,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       })),
     end() {
       const isInterrupted = currentRun().stop.signal.aborted;
-      for (const completed of isInterrupted ? [] : unconfirmed) tryWrite(() => journal?.add(completed));
+      for (const completed of isInterrupted ? [] : [...unconfirmed.values()].flat())
+        tryWrite(() => journal?.add(completed));
       const isComplete = [...pendingRoles.values()].every((pending) => pending.length === 0);
       if (isComplete) tryWrite(() => journal?.end());
       return !isComplete && journal !== undefined && options.flags.plan === undefined;

@@ -34,7 +34,8 @@ const roleSchema = z.object({
 const lineSchema = z.discriminatedUnion('type', [
   headerSchema,
   roleSchema,
-  // Withdraws the line of a role whose change has failed a check at the end of the run, or whose host failed before it.
+  // Withdraws the line of a role whose change has failed a check at the end of the run, or whose host failed before it,
+  // and of each later role.
   roleSchema.extend({ type: z.literal('failed') }),
   z.object({ type: z.literal('end'), at: z.string() }),
 ]);

@@ -139,6 +139,20 @@ test('--resume repeats the role whose fault has failed the host', async () => {
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
 });
 
+test('--resume repeats the roles after one with a fault, because that may undo their work', async () => {
+  const { runBook, repaired } = await createProject();
+  const started: string[] = [];
+  const logging = (name: string) =>
+    tasks(name, ({ ensure }) => ensure(locally(name, async () => void started.push(name))));
+  const broken = tasks('broken', ({ ensure }) => ensure(setting(repaired)));
+  const book = playbook('site', ({ all }) => [play('Test', all, [logging('earlier'), broken, logging('later')])]);
+
+  expect((await runBook(book)).code).toBe(2);
+  writeFileSync(repaired, '');
+  expect((await runBook(book, '--resume')).code).toBe(0);
+  expect(started).toEqual(['earlier', 'later', 'later']);
+});
+
 test('--resume continues a run whose only failure was at its end', async () => {
   const { runBook, repaired } = await createProject();
   const book = bookOf(setting(repaired));
@@ -169,13 +183,13 @@ test('--resume repeats the role whose change has turned out not to work, as a se
   writeFileSync(other, '');
   started.length = 0;
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ host: 'web1' }] });
-  expect(started).toEqual(['web1 first', 'web1 second']);
+  expect(started).toEqual(['web1 first', 'web1 healthy', 'web1 second']);
 
   writeFileSync(repaired, '');
   expect((await runBook(book, '--resume')).code).toBe(0);
 });
 
-test('--resume repeats a role whose final check has not run, because a later role has failed the host', async () => {
+test('--resume repeats all roles from the one whose final check has not run, because the host has failed', async () => {
   const { runBook, repaired, other } = await createProject();
   const started: string[] = [];
   const check = { script: setting(repaired).probe.script, judge: () => [ignored] };
@@ -191,14 +205,14 @@ test('--resume repeats a role whose final check has not run, because a later rol
   const flaky = tasks('flaky', ({ ensure }) =>
     ensure(command('flaky', { unless: sh`test -e ${other}`, run: sh`false` })),
   );
-  const roles = [starting('crashing', true), starting('unchecked', false), flaky];
+  const roles = [starting('earlier', false), starting('crashing', true), starting('later', false), flaky];
   const book = playbook('site', ({ all }) => [play('Test', all, roles)]);
 
   expect((await runBook(book)).failures).toMatchObject([{ error: { place: { role: 'flaky' } } }]);
   writeFileSync(other, '');
   started.length = 0;
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
-  expect(started).toEqual(['crashing']);
+  expect(started).toEqual(['crashing', 'later']);
 });
 
 test("a role's catch does not hide a fault of its own code", async () => {

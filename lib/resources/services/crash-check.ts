@@ -92,7 +92,9 @@ export const printRestartLoops = (units: readonly string[]): Script => sh`case $
   for unit in ${units}; do
     seen=$(property NRestarts)
     [ "\${seen:-0}" -ge 2 ] || continue
-    case $(property SubState) in running) ;; auto-restart*) [ "$(property Result)" != success ] || continue ;; *) continue ;; esac
+    case $(systemctl show -p SubState,Result -- "$unit") in
+      *SubState=running*) ;; *Result=success*) continue ;; *SubState=auto-restart*) ;; *) continue ;;
+    esac
     if ${restartsWithoutFailure}; then continue; fi
     ${awaitAge(settleSeconds)}
     [ "$(property NRestarts) $(property SubState)" = "$seen running" ] || echo "looping $(property Id)=yes"

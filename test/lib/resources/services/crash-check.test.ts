@@ -12,7 +12,12 @@ test.each([
   'a restarted unit that is %s with the result %s, and has no journal (systemctl is a stub)',
   async (state, result, expected) => {
     const script = sh`shown=NRestarts=2
-systemctl() { case $4 in NRestarts) echo 2 ;; SubState) echo ${state} ;; Result) echo ${result} ;; Id) echo app.service ;; *) echo 2020-01-01 ;; esac; }
+systemctl() {
+  case $* in
+    *SubState,Result*) echo Result=${result}; echo SubState=${state} ;;
+    *NRestarts*) echo 2 ;; *SubState*) echo ${state} ;; *Id*) echo app.service ;; *) echo 2020-01-01 ;;
+  esac
+}
 timeout() { :; }
 ${printRestartLoops(['app'])}`;
     expect((await runOn('dash', script)).stdout.toString()).toBe(expected);

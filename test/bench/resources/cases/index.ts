@@ -8,7 +8,7 @@ import { packageCases } from './packages.ts';
 import { scriptCases } from './scripts.ts';
 import { systemCases } from './system.ts';
 
-/** The variant `target` marks the inputs for which docs/reference/performance.md states a target. */
+/** The variant `target` marks the inputs that docs/reference/performance.md lists with a round trip of 50 ms. */
 export const cases: Cases = {
   ...fileCases,
   ...accountCases,

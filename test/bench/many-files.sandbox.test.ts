@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { installIn } from '../support/install-package.ts';
+import { withOwnState } from '../support/own-state.ts';
 import { tempDir } from '../support/resource-harness.ts';
 import { descendants, prepareMachine, type Sshd, startSshd } from '../support/sshd.ts';
 import { root } from './comparison.ts';
-import { withOwnState } from './own-state.ts';
 import { repeat } from './start/pairs.ts';
 
 const [few, many] = [500, 5000];

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { shell } from '../package/project.ts';
 import { ageBlock, createTestIdentity } from '../support/age-identities.ts';
+import { withOwnState } from '../support/own-state.ts';
 import { freePort, password, prepareMachine, type Sshd, startSshd, users } from '../support/sshd.ts';
 import { page, repository } from './pages.ts';
 import { program } from './tutorial.ts';
@@ -49,7 +50,8 @@ const run = (overrides = {}, command = job) => shell(folder, command, { ...varia
 
 beforeAll(async () => {
   prepareMachine();
-  sshd = await startSshd({ ownRun: true });
+  // The records that other tests leave on this machine would be leftovers.
+  sshd = await startSshd({ wrap: withOwnState });
   const identity = await createTestIdentity();
   folder = repository(
     new Map([

@@ -30,7 +30,7 @@ const fileReferences = [
   /^`playbooks\/\w+\.ts`$/,
   /^const defaultPlaybook = /,
   /is seen in `playbooks\/site\.ts`/,
-  /(context\.check\(|starter\.get\(|\[)'(playbooks\/)?site\.ts'/,
+  /((context|given)\.check\(|starter\.get\(|\[)'(playbooks\/)?site\.ts'/,
   /playbooks\/site\.ts`? (runs your playbook|only connects)/,
 ];
 

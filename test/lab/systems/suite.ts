@@ -79,20 +79,26 @@ const exceptions: readonly Exception[] = [
   { systems: ['el9'], titles: /"DebianBanner \w+" wins over/, reason: 'Only Debian patches this keyword into sshd.' },
   {
     systems: ['el9'],
-    files: /package-apt|apt-sources|^idempotence\/packages/,
+    files: /package-apt|package-marks|apt-sources|^idempotence\/packages/,
     titles: /\b(apt|dpkg)\b/,
     reason: 'It has no apt.',
   },
   {
     systems: ['el9'],
     files: /ufw-packets/,
-    titles: /^ ?ufw\b|the ufw that a killed run|a stopped firewalld is not asked/,
+    titles: /^ ?ufw\b|installs ufw|the ufw that a killed run|adds the other rules|a stopped firewalld is not asked/,
     reason: 'It has no ufw.',
   },
   {
     systems: ['el9'],
     titles: /locks its own login if keys go on working|a list spares another tool's key|keys that sshd ignores fail/,
     reason: "The stub's `sshd -T` has no PAM.",
+  },
+  {
+    systems: ['el9'],
+    titles:
+      /killed after \d+ steps of a batch|keys that are up to date have the faults|records what an earlier resource/,
+    reason: "The stub's `sshd -T` has no PAM, so it ignores the keys of users without a password.",
   },
   { systems: ['el9'], files: /^files\/processes\./, reason: 'Its limits are those of dash.' },
   { systems: ['el9'], files: /^python\//, reason: needsVenv },

@@ -29,6 +29,13 @@ export interface JournalRecorder {
   end(): boolean;
 }
 
+/** Removes and returns the first role of a failed host whose final check has not passed, and all after it. */
+function takeUnverified(host: string, ended: CompletedRole[]): readonly CompletedRole[] {
+  const unverified = listUnverifiedRoles(host);
+  const first = ended.findIndex(({ role }) => unverified.has(role));
+  return first < 0 ? [] : ended.splice(first);
+}
+
 /**
  * Writes the journal of a run. If it cannot be written, the run continues with one warning. A role that `--resume` repeats
  * may undo the work of later ones, as when it stops a service that they start, so those do not count as completed either.
@@ -59,10 +66,7 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
       if (event.type === 'host-failed') {
-        const unverified = listUnverifiedRoles(event.host);
-        const ended = recorded.get(event.host) ?? [];
-        const first = ended.findIndex(({ role }) => unverified.has(role));
-        const failed = first < 0 ? [] : ended.splice(first);
+        const failed = takeUnverified(event.host, recorded.get(event.host) ?? []);
         for (const each of failed) tryWrite(() => journal?.withdraw(each));
         pendingRoles.get(event.host)?.unshift(...failed, ...(unconfirmed.get(event.host) ?? []));
         unconfirmed.delete(event.host);

@@ -79,7 +79,7 @@ install -d -o ada -m 700 /home/ada/.ssh; cp b.pub /home/ada/.ssh/authorized_keys
 
 it('user names the old home that it does not move', async () => {
   const host = await machine();
-  await host.ensure(k.user('ada'));
+  await host.ensure(k.user('ada', { uid: 4402 }));
   expect(await host.notes(k.user('ada', { home: '/srv/ada' }))).toEqual(notes('stay in the old home, /home/ada'));
   expect(await host.notes(k.user('ada', { home: '/srv/moved', moveHome: true }))).toEqual([]);
 });

@@ -65,6 +65,17 @@ export async function machine(shell: Shell = 'dash', given?: Sandbox): Promise<M
   };
 }
 
+/**
+ * A machine whose new users get uids that no other worker gives out. Sandboxes see each other's processes, and usermod and
+ * userdel refuse a user whose uid has one.
+ */
+export async function machineWithOwnUids(shell: Shell = 'dash'): Promise<Machine> {
+  const host = await machine(shell);
+  const first = 20_000 + 100 * Number(process.env['VITEST_POOL_ID']);
+  await host.sh(sh`sed -i ${`s/^UID_MIN.*/UID_MIN ${first}/`} /etc/login.defs`);
+  return host;
+}
+
 export const badInput: unknown = expect.objectContaining({ code: 'BadInput' });
 
 /** Expects the resource to fail with `code`, and to leave the output of `observe` as it was. */

@@ -8,7 +8,7 @@ import { getFinalChecks } from '../../../../lib/resources/final-checks.ts';
 import { publicKey } from '../../../support/public-key.ts';
 import { ensure } from '../../engine/local-ensure.ts';
 import { createProject, role } from '../../engine/undeclared/project.ts';
-import { type Machine, machine } from '../machine.ts';
+import { type Machine, machine, machineWithOwnUids } from '../machine.ts';
 import { batchingSession } from './batching-session.ts';
 
 vi.setConfig({ testTimeout: 120_000 });
@@ -97,13 +97,14 @@ const scenarios: Record<string, Scenario> = {
 it.each(Object.entries(scenarios))('%s', async (_, { prepare = sh`:`, resources, trips, error }) => {
   onTestFinished(() => getFinalChecks().clear());
   const observe = async (isBatched: boolean) => {
-    const host = await machine();
+    const host = await machineWithOwnUids();
     await host.sh(prepare);
     const session = batchingSession(host);
     const log = await ensure(isBatched ? session : { ...session, runSequence: undefined }, resources());
     return { log, state: await host.sh(printState), trips: session.trips };
   };
-  const [batched, single] = await Promise.all([observe(true), observe(false)]);
+  // One after the other, because both have the same uids.
+  const [batched, single] = [await observe(true), await observe(false)];
 
   expect(batched).toEqual({ ...single, trips });
   expect(batched.log.at(-1).message).toBe(error);

@@ -48,7 +48,7 @@ describe.each(shells)('under %s', (shell) => {
     const host = await machine(shell);
     await host.sh(sh`groupadd -g 4400 crew; groupadd -o -g 4400 alias; groupadd dev
 useradd -m -G crew,dev -p '*' ada; useradd -m -G crew -s /bin/none -e 1 bob; useradd -m cy; chown 0 /home/cy; useradd -M di
-useradd -m gone`);
+useradd -m -u 4401 gone`);
     await host.ensure(k.userAbsent('gone'));
 
     const { text, trips } = await compare(host, shell, [

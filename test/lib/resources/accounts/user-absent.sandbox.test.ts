@@ -6,7 +6,7 @@ import { user } from '../../../../lib/resources/accounts/user.ts';
 import { userAbsent } from '../../../../lib/resources/accounts/user-absent.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { converge, noPriorChanges, shells } from '../../../support/resource-harness.ts';
-import { expectFailure, machine } from '../machine.ts';
+import { expectFailure, machine, machineWithOwnUids } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
 const access = sh`id -Gn al; getent shadow al | cut -d : -f 8`;
@@ -136,7 +136,7 @@ it.each([
   ["above another user's", sh`useradd -m al; useradd -m -d /home/al/bo bo`],
   ['on a network file system', sh`useradd -m al; : >/run/nfs`],
 ])('only notes a home that is %s', async (_, prepare) => {
-  const host = await machine();
+  const host = await machineWithOwnUids();
   // A stub, because the tests have no NFS server.
   await host.stub('stat', 'if [ "$1" = -f ] && [ -e /run/nfs ]; then echo nfs; else exec /usr/bin/stat "$@"; fi');
   const observe = sh`find /home /srv -printf '%p %U %m\n'`;
@@ -146,14 +146,14 @@ it.each([
 });
 
 it('gives no note for an accepted home, or for one of root', async () => {
-  const host = await machine();
+  const host = await machineWithOwnUids();
   await host.sh(sh`useradd -m -d /srv/bo bo; useradd -M -d /srv cy`);
   for (const resource of [acceptNotes(userAbsent('bo'), 'home-kept'), userAbsent('cy')])
     expect(await host.notes(resource)).toEqual([]);
 });
 
 it('moves the crontab of a removed user, and notes the files of a removed group', async () => {
-  const host = await machine();
+  const host = await machineWithOwnUids();
   await host.sh(sh`useradd -M al; groupadd -g 4733 finance; groupadd -g 4734 unused; install -d -g finance /srv/finance
 mount -t tmpfs none /var/spool; mkdir -p /var/spool/cron/crontabs
 for name in al gone; do echo "@daily $name" >/var/spool/cron/crontabs/$name; done`);

@@ -11,10 +11,10 @@ import {
   toDetails,
 } from '../core/faults.ts';
 import { groupBy, omitUndefined } from '../core/objects.ts';
-import { currentRun, runState } from '../core/run.ts';
+import { currentRun } from '../core/run.ts';
 import { withNoteId } from '../core/warning.ts';
 import type { CommandResult } from '../resources/contract.ts';
-import { getFinalChecks, type PendingCheck, setFinalCheck } from '../resources/final-checks.ts';
+import { getFinalChecks, type PendingCheck, releaseCheck, unpassedChecksOf } from '../resources/final-checks.ts';
 import { sh } from '../script/sh.ts';
 import { historyOf, type RunState } from './context.ts';
 import { decideByPlaybook, declarationsOf } from './host-declarations.ts';
@@ -27,26 +27,11 @@ export interface CheckedRun extends RunState {
 /** The last step may have shut a host down, and the run must not wait for it. */
 const limitMs = 10_000;
 
-/** By host, the roles whose final checks have failed it. */
-const getFailedRoles = runState(() => new Map<string, Set<string | undefined>>());
-
-/** For a host that has failed: the roles whose final checks have failed it, or will no longer run. */
-export function listUnverifiedRoles(host: string): ReadonlySet<string | undefined> {
-  const pending = getFinalChecks()
-    .values()
-    .flatMap((checks) => checks.values())
-    .filter(({ scope }) => scope.host === host);
-  return new Set([...(getFailedRoles().get(host) ?? []), ...pending.map(({ scope }) => scope.role)]);
-}
-
-/** Whether the role may still fail its host at the end of the run. */
-export function hasOpenFault(host: string, role: string): boolean {
-  const checks = getFinalChecks().get(host)?.values() ?? [];
-  const suspected = [...checks].filter((check) => check.suspected !== undefined);
-  return [...suspected, ...listPostponedFaults()].some(
+/** Whether the role has failed its host after it had ended, or still may. */
+export const isUnverified = (host: string, role: string): boolean =>
+  [...unpassedChecksOf(host), ...listPostponedFaults()].some(
     ({ scope }) => (scope.host ?? host) === host && (scope.role ?? role) === role,
   );
-}
 
 /**
  * Runs the pending checks of these hosts, and fails each host on which a fault remains. Such a host keeps its changes.
@@ -60,10 +45,6 @@ export async function runFinalChecks(
   const found = await Promise.all(
     hosts.filter((host) => !run.failedHosts.has(host)).map((host) => checkHost(run, host, takeChecks(host, isDue))),
   );
-  for (const { scope } of found.flat())
-    getFailedRoles()
-      .getOrInsertComputed(scope.host ?? '', () => new Set())
-      .add(scope.role);
   failHosts(run, found.flat());
 }
 
@@ -77,7 +58,7 @@ export function failForPostponedFaults(run: CheckedRun, hosts: readonly string[]
 
 function takeChecks(host: string, isDue: (check: PendingCheck) => boolean): readonly PendingCheck[] {
   const due = [...(getFinalChecks().get(host) ?? [])].filter(([, check]) => isDue(check));
-  for (const [subject] of due) setFinalCheck(host, subject, undefined);
+  for (const [subject] of due) getFinalChecks().get(host)?.delete(subject);
   return due.map(([, check]) => check);
 }
 
@@ -93,7 +74,12 @@ async function checkHost(
   const found = checks.flatMap((check, i) =>
     judge(check, results[i]).map((fault) => ({ fault, scope: { host, ...check.scope } })),
   );
-  return selectFailing(run, host, await decideByPlaybook(host, run.previewSkipped, () => dropExcused(host, found)));
+  const remaining = await decideByPlaybook(host, run.previewSkipped, () => dropExcused(host, found));
+
+  // An interrupted run does not wait until a check is due, so it proves nothing.
+  for (const check of currentRun().stop.signal.aborted ? [] : checks)
+    if (!remaining.some(({ scope }) => scope.role === check.scope.role)) releaseCheck(host, check);
+  return selectFailing(run, host, remaining);
 }
 
 /** Fails the host for faults that were found after its final checks, by the same rules. */

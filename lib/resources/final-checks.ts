@@ -29,14 +29,28 @@ export interface PendingCheck extends FinalCheck {
 /** By the host that they ask, and then by what they check. */
 export const getFinalChecks = runState(() => new Map<string, Map<string, PendingCheck>>());
 
+/** By the host whose role has set them, which differs with `on`. A check stays here while it runs, and if it fails. */
+const getUnpassedChecks = runState(() => new Map<string, Set<PendingCheck>>());
+
+export const unpassedChecksOf = (host: string): Set<PendingCheck> =>
+  getUnpassedChecks().getOrInsertComputed(host, () => new Set());
+
+/** For a check of `host` that has passed, or is no longer needed. */
+export const releaseCheck = (host: string, check: PendingCheck): void =>
+  void unpassedChecksOf(check.scope.host ?? host).delete(check);
+
 /** Replaces the host's earlier check of the same subject. Without `check`, it only removes that. */
 export function setFinalCheck(host: string, subject: string, check: FinalCheck | undefined): void {
-  if (check === undefined) getFinalChecks().get(host)?.delete(subject);
-  else
-    getFinalChecks()
-      .getOrInsertComputed(host, () => new Map<string, PendingCheck>())
-      .set(subject, {
-        ...check,
-        scope: currentFaultScope(),
-      });
+  const earlier = getFinalChecks().get(host)?.get(subject);
+  if (earlier !== undefined) releaseCheck(host, earlier);
+  if (check === undefined) {
+    getFinalChecks().get(host)?.delete(subject);
+    return;
+  }
+
+  const pending = { ...check, scope: currentFaultScope() };
+  getFinalChecks()
+    .getOrInsertComputed(host, () => new Map<string, PendingCheck>())
+    .set(subject, pending);
+  unpassedChecksOf(pending.scope.host ?? host).add(pending);
 }

@@ -1,9 +1,8 @@
 import { asKonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
-import { currentRun } from '../core/run.ts';
 import { formatVersions } from '../core/stored-format.ts';
-import { hasOpenFault, listUnverifiedRoles } from '../engine/final-checks.ts';
+import { isUnverified } from '../engine/final-checks.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
@@ -29,16 +28,15 @@ export interface JournalRecorder {
   end(): boolean;
 }
 
-/** Removes and returns the first role of a failed host whose final check has not passed, and all after it. */
-function takeUnverified(host: string, ended: CompletedRole[]): readonly CompletedRole[] {
-  const unverified = listUnverifiedRoles(host);
-  const first = ended.findIndex(({ role }) => unverified.has(role));
-  return first < 0 ? [] : ended.splice(first);
+/** Removes and returns the roles before the first one that may still fail its host. */
+function takeVerified(ended: CompletedRole[]): readonly CompletedRole[] {
+  const first = ended.findIndex(({ host, role }) => isUnverified(host, role));
+  return ended.splice(0, first < 0 ? ended.length : first);
 }
 
 /**
- * Writes the journal of a run. If it cannot be written, the run continues with one warning. A role that `--resume` repeats
- * may undo the work of later ones, as when it stops a service that they start, so those do not count as completed either.
+ * Writes the journal of a run. If it cannot be written, the run continues with one warning. A role is written only once
+ * its final checks and those of all earlier roles have passed, so the journal is true however the process ends.
  */
 export function createJournalRecorder(plays: readonly PreparedPlay[], options: RecorderOptions): JournalRecorder {
   const salt = options.resumed?.run.salt ?? createSalt();
@@ -46,10 +44,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   const currentRoles = new Map<string, string>();
   const skipped = new Set<string>();
   const isSkipped = ({ play, role }: CompletedRole): boolean => skipped.has(JSON.stringify([play, role]));
-  /** By host, the roles that have ended with a fault that may still fail their host, and all after them. */
-  const unconfirmed = new Map<string, CompletedRole[]>();
-  /** The other roles that have ended, by host. A final check may still find a fault, such as a service that has crashed. */
-  const recorded = new Map<string, CompletedRole[]>();
+  /** By host, the roles that have ended and are not in the journal yet. */
+  const endedRoles = new Map<string, CompletedRole[]>();
   let journal: Journal | undefined;
   const tryWrite = (write: () => void): void => {
     try {
@@ -62,41 +58,34 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   tryWrite(() => {
     journal = startJournal(options, salt, [...pendingRoles.keys()]);
   });
+  const writeVerified = (ended: CompletedRole[]): void => {
+    for (const completed of takeVerified(ended)) tryWrite(() => journal?.add(completed));
+  };
   return {
     show(event) {
       if (event.type === 'role-start') currentRoles.set(event.host, event.role);
-      if (event.type === 'host-failed') {
-        const failed = takeUnverified(event.host, recorded.get(event.host) ?? []);
-        for (const each of failed) tryWrite(() => journal?.withdraw(each));
-        pendingRoles.get(event.host)?.unshift(...failed, ...(unconfirmed.get(event.host) ?? []));
-        unconfirmed.delete(event.host);
-      }
+      if (event.type === 'play-end' || event.type === 'run-end')
+        for (const ended of endedRoles.values()) writeVerified(ended);
       if (event.type !== 'role-end') return;
       currentRoles.delete(event.host);
       const pending = pendingRoles.get(event.host) ?? [];
       const index = pending.findIndex(({ play, role }) => play === event.play && role === event.role);
-      const [completed] = index < 0 ? [] : pending.splice(index, 1);
-      if (completed === undefined) return;
-      if (unconfirmed.has(event.host) || hasOpenFault(event.host, event.role))
-        unconfirmed.getOrInsertComputed(event.host, () => []).push(completed);
-      else {
-        recorded.getOrInsertComputed(event.host, () => []).push(completed);
-        tryWrite(() => journal?.add(completed));
-      }
+      const ended = endedRoles.getOrInsertComputed(event.host, () => []);
+      if (index >= 0) ended.push(...pending.splice(index, 1));
+      writeVerified(ended);
     },
     markSkipped: (play, role) => skipped.add(JSON.stringify([play, role])),
     progress: () =>
       [...pendingRoles].map(([host, pending]) => ({
         host,
         currentRole: currentRoles.get(host),
-        remaining: pending.filter((entry) => !isSkipped(entry)).map(({ role }) => role),
+        remaining: [...(endedRoles.get(host) ?? []), ...pending.filter((entry) => !isSkipped(entry))].map(
+          ({ role }) => role,
+        ),
         skipped: pending.filter(isSkipped).map(({ role }) => role),
       })),
     end() {
-      const isInterrupted = currentRun().stop.signal.aborted;
-      for (const completed of isInterrupted ? [] : [...unconfirmed.values()].flat())
-        tryWrite(() => journal?.add(completed));
-      const isComplete = [...pendingRoles.values()].every((pending) => pending.length === 0);
+      const isComplete = [...pendingRoles.values(), ...endedRoles.values()].every((roles) => roles.length === 0);
       if (isComplete) tryWrite(() => journal?.end());
       return !isComplete && journal !== undefined && options.flags.plan === undefined;
     },

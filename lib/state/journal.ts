@@ -34,18 +34,12 @@ const roleSchema = z.object({
 const lineSchema = z.discriminatedUnion('type', [
   headerSchema,
   roleSchema,
-  // Withdraws the line of a role whose change has failed a check at the end of the run, or whose host failed before it,
-  // and of each later role.
-  roleSchema.extend({ type: z.literal('failed') }),
   z.object({ type: z.literal('end'), at: z.string() }),
 ]);
 
 export type JournalHeader = z.infer<typeof headerSchema>;
 /** A role that has completed on a host. */
 export type CompletedRole = Omit<z.infer<typeof roleSchema>, 'type'>;
-
-export const isSameStep = (a: CompletedRole, b: CompletedRole): boolean =>
-  a.host === b.host && a.play === b.play && a.role === b.role && a.nth === b.nth;
 
 export interface PastRun extends JournalHeader {
   readonly done: readonly CompletedRole[];
@@ -55,7 +49,6 @@ export interface PastRun extends JournalHeader {
 
 export interface Journal {
   add(done: CompletedRole): void;
-  withdraw(done: CompletedRole): void;
   end(): void;
 }
 
@@ -65,8 +58,8 @@ const maxJournals = 20;
 export const journalDirectory = (inventoryFile: string): string => join(dirname(inventoryFile), '.konverge', 'runs');
 
 /**
- * Creates the journal of a new run. Each completed role is appended immediately, so a killed run loses only the running
- * role. The file is readable only by its owner and is ignored by git. @throws file system errors
+ * Creates the journal of a new run. Each completed role is appended immediately, so that it survives a killed run.
+ * The file is readable only by its owner and is ignored by git. @throws file system errors
  */
 export function createJournal(
   directory: string,
@@ -82,7 +75,6 @@ export function createJournal(
   for (const old of listJournals(directory).slice(0, -maxJournals)) rmSync(join(directory, old), { force: true });
   return {
     add: (done) => add({ type: 'role', ...done }),
-    withdraw: (done) => add({ type: 'failed', ...done }),
     end: () => add({ type: 'end', at: new Date().toISOString() }),
   };
 }
@@ -117,10 +109,7 @@ function parseRun(text: string): PastRun | undefined {
   });
   const [header] = lines;
   if (header?.type !== 'run') return undefined;
-  const failed = lines.filter((line) => line.type === 'failed');
-  const done = lines
-    .filter((line) => line.type === 'role')
-    .filter((line) => !failed.some((each) => isSameStep(each, line)));
+  const done = lines.filter((line) => line.type === 'role');
   return { ...header, done, completed: lines.find((line) => line.type === 'end')?.at };
 }
 

@@ -5,7 +5,7 @@ import { describeVersionChange } from '../core/stored-format.ts';
 import { isBatchStep } from '../engine/batch-step.ts';
 import type { HostStep, PreparedPlay } from '../engine/prepare.ts';
 import { createStepFingerprinter, type SharedInputs } from './fingerprint.ts';
-import { type CompletedRole, isSameStep, type PastRun } from './journal.ts';
+import type { CompletedRole, PastRun } from './journal.ts';
 
 /** @throws BadInput if there is no run to resume */
 export function requireResumableRun(run: PastRun | undefined, playbook: string): PastRun {
@@ -87,3 +87,6 @@ export function buildResumeNotes(resumed: ResumedRun): readonly { host: string; 
 /** Pairs each step with the number of earlier steps of the same role. */
 export const numberSteps = (steps: readonly HostStep[]): readonly { step: HostStep; nth: number }[] =>
   steps.map((step, i) => ({ step, nth: steps.slice(0, i).filter(({ role }) => role === step.role).length }));
+
+const isSameStep = (a: CompletedRole, b: CompletedRole): boolean =>
+  a.host === b.host && a.play === b.play && a.role === b.role && a.nth === b.nth;

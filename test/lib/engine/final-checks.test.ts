@@ -1,9 +1,9 @@
-import { existsSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, test, vi } from 'vitest';
 import { run } from '../../../lib/cli/run.ts';
 import { HostSession } from '../../../lib/connection/host-session.ts';
-import { resetProcessRun } from '../../../lib/core/run.ts';
+import { currentRun, resetProcessRun } from '../../../lib/core/run.ts';
 import {
   acceptNotes,
   command,
@@ -213,6 +213,66 @@ test('--resume repeats all roles from the one whose final check has not run, bec
   started.length = 0;
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
   expect(started).toEqual(['crashing', 'later']);
+});
+
+/** Returns a step that copies the journals, and a function that puts them back, as if SIGKILL had ended the run there. */
+function simulateKill(folder: string) {
+  const [journals, copy] = [join(folder, '.konverge/runs'), join(folder, 'journals')];
+  const copying = locally('copy', async () => cpSync(journals, copy, { recursive: true }));
+  const restore = () => {
+    rmSync(journals, { recursive: true });
+    renameSync(copy, journals);
+  };
+  return { killed: tasks('killed', ({ ensure }) => ensure(copying)), restore };
+}
+
+test.each([
+  ['repeats a role whose check was pending', {}, [ignored], 2, ['service', 'later']],
+  ['skips a role whose check has passed after its batch', { serial: 1 }, [], 0, []],
+])('after SIGKILL, --resume %s', async (_, options, faults, code, repeated) => {
+  const { runBook, folder } = await createProject();
+  const { killed, restore } = simulateKill(folder);
+  const started: string[] = [];
+  const starting = (name: string) =>
+    tasks(name, ({ ensure, host }) =>
+      ensure(
+        locally(name, async () => {
+          started.push(name);
+          if (name === 'service')
+            setFinalCheck(host.name, name, { script: sh`:`, judge: () => faults, endsBatch: true });
+        }),
+      ),
+    );
+  const book = playbook('site', ({ all }) => [
+    play('Start', all, ['earlier', 'service', 'later'].map(starting), options),
+    play('End', all, [killed]),
+  ]);
+
+  await runBook(book);
+  restore();
+  started.length = 0;
+  expect([(await runBook(book, '--resume')).code, started]).toEqual([code, repeated]);
+});
+
+test('--resume repeats a role whose check has had no time, because Ctrl-C came in the last role', async () => {
+  const { runBook } = await createProject();
+  let runs = 0;
+  const starting = tasks('service', ({ ensure, host }) =>
+    ensure(
+      locally('start', async () => {
+        runs += 1;
+        setFinalCheck(host.name, 'service', { script: sh`:`, judge: () => (runs > 1 ? [ignored] : []) });
+      }),
+    ),
+  );
+  const last = tasks('last', async ({ ensure }) => {
+    await ensure(locally('work', async () => undefined));
+    if (runs === 1) currentRun().stop.abort();
+  });
+  const book = playbook('site', ({ all }) => [play('Test', all, [starting, last])]);
+
+  await runBook(book);
+  expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
 });
 
 test("a role's catch does not hide a fault of its own code", async () => {

@@ -37,11 +37,15 @@ export interface RemainingWork {
   readonly firstChangedRoles: ReadonlyMap<string, string>;
 }
 
-/** Removes from the plays the roles that `run` completed, up to the first role on each host whose inputs changed. */
+/**
+ * Removes from the plays the roles that `run` completed, up to the first role on each host that has to run. That one may
+ * undo the work of later ones, as when it stops a service that they start.
+ */
 export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, shared: SharedInputs): RemainingWork {
   const completedRoles: CompletedRole[] = [];
   const completedSteps = new Map<string, HostStep[]>();
   const firstChangedRoles = new Map<string, string>();
+  const startedHosts = new Set<string>();
   const fingerprintStep = createStepFingerprinter(run.salt, shared);
   const remainingPlays = plays.map((play) => {
     const steps = new Map<string, readonly HostStep[]>();
@@ -53,7 +57,8 @@ export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, 
           previous !== undefined && (run.version !== konvergeVersion || previous.inputs !== entry.inputs);
         if (hasChanged && !firstChangedRoles.has(host.name)) firstChangedRoles.set(host.name, step.role);
         // No fingerprint covers what another program reads, such as Ansible's roles, collections and lookups.
-        if (previous === undefined || firstChangedRoles.has(host.name) || isBatchStep(step.prepared)) return [step];
+        if (previous === undefined || hasChanged || isBatchStep(step.prepared)) startedHosts.add(host.name);
+        if (startedHosts.has(host.name)) return [step];
         completedRoles.push(entry);
         completedSteps.getOrInsertComputed(host.name, () => []).push(step);
         return [];

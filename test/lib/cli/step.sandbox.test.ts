@@ -21,7 +21,7 @@ const step = (...extraFlags: readonly string[]): Terminal => {
 };
 
 describe('--step', () => {
-  it('prompts once per role for all hosts, and --resume runs the skipped role', async () => {
+  it('prompts once per role for all hosts, and --resume runs the skipped role and the later ones', async () => {
     const terminal = step();
     await terminal.waitFor('First play · first: run it?');
     terminal.type('perhaps\r');
@@ -36,7 +36,7 @@ describe('--step', () => {
     expect(listFiles(three.outputDir)).toEqual(['h1/last', 'h2/last']);
     expect(terminal.screen()).toContain('to resume: --resume');
     const resumed = await three.runInProcess('--resume', '--json');
-    expect(startedRoles(resumed.stdout)).toEqual(['h1 first', 'h2 first']);
+    expect(startedRoles(resumed.stdout)).toEqual(['h1 first', 'h1 last', 'h2 first', 'h2 last']);
   });
 
   it('continue stops prompting', async () => {

@@ -26,7 +26,7 @@ describe.each(ansibleVersions)('ansible-core %s', (version) => {
   });
 });
 
-it('--resume repeats a completed playbook, but no other step', async () => {
+it('--resume repeats a completed playbook, and the steps after it', async () => {
   const { run, takeLog, write } = createRepository(ansibleVersions[0], {
     'site.yml': `- { hosts: h1, tasks: [${log('old')}] }`,
   });
@@ -36,5 +36,5 @@ it('--resume repeats a completed playbook, but no other step', async () => {
   write('site.yml', `- { hosts: h1, tasks: [${log('new')}] }`);
   const { of } = await run(steps, ['--resume']);
   expect(takeLog()).toEqual(['h1 old', 'h1 new']);
-  expect(of('role-start').map(({ role }) => role)).toEqual(['site.yml', 'last']);
+  expect(of('role-start').map(({ role }) => role)).toEqual(['site.yml', 'done', 'last']);
 });

@@ -1,5 +1,6 @@
-// Finds the packages that a run declares for a host, so that no transaction removes one of them unnoticed.
+// Finds the packages that a playbook declares for a host, so that no transaction removes one of them unnoticed.
 
+import { runState } from '../core/run.ts';
 import type { AnyResource, DeclaredPackage } from '../resources/contract.ts';
 import { listPackageSettings } from '../resources/packages/package-manager.ts';
 import type { PackageDeclarations, RunState } from './context.ts';
@@ -15,7 +16,23 @@ function add(declarations: Declarations, role: string, resources: readonly AnyRe
     declarations.getOrInsertComputed(`${setting.name} ${setting.isAbsent}`, () => ({ ...setting, role }));
 }
 
-/** Records what roles have ensured. The roles that are yet to run are asked only once a host is about to lose a package. */
+/** By host. */
+const getSkipped = runState(() => new Map<string, Declarations>());
+
+/** For the resources of a role that the run skips. */
+export function recordSkippedPackages(host: string, role: string, resources: readonly AnyResource[]): void {
+  const declarations = getSkipped().getOrInsertComputed(host, () => new Map());
+  add(declarations, role, resources);
+}
+
+/** The run's own declaration takes precedence, as that of a role which uninstalls an application only with its tag. */
+function withSkipped(host: string, own: readonly DeclaredPackage[]): readonly DeclaredPackage[] {
+  const names = new Set(own.map(({ name }) => name));
+  const skipped = [...(getSkipped().get(host)?.values() ?? [])];
+  return [...own, ...skipped.filter(({ name }) => !names.has(name))];
+}
+
+/** Records what roles have ensured. Later and skipped roles are asked only once a host is about to lose a package. */
 export function trackPackages(run: RunState, plays: readonly PreparedPlay[]): PackageDeclarations {
   const byHost = new Map<string, Declarations>();
   const previews = new Map<string, Promise<void>>();
@@ -31,7 +48,8 @@ export function trackPackages(run: RunState, plays: readonly PreparedPlay[]): Pa
     record: (target, role, resources) => add(declarationsOf(target), role, resources),
     async list(target) {
       await previews.getOrInsertComputed(target.host.name, () => previewHost(target));
-      return [...declarationsOf(target).values()];
+      await run.previewSkipped?.(target.host.name);
+      return withSkipped(target.host.name, [...declarationsOf(target).values()]);
     },
   };
 }

@@ -8,11 +8,14 @@ import { withoutProjectNotes } from '../core/warning.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import type { RunState } from './context.ts';
+import { recordSkippedPackages } from './declared-packages.ts';
 import { type PreviewSkipped, recordSkippedDeclaration } from './host-declarations.ts';
 import { type PreviewedStep, previewStep } from './preview.ts';
 import { selectSteps } from './select-plays.ts';
 
-export type ListSkippedSteps = (host: string) => readonly PreviewedStep[];
+type SkippedStep = PreviewedStep & { readonly role: string };
+
+export type ListSkippedSteps = (host: string) => readonly SkippedStep[];
 
 /**
  * Prepares the steps that a complete run has for the host, and that `selected` lacks or may run only in part. These have
@@ -23,7 +26,7 @@ export function prepareUnselectedSteps<V>(
   selected: readonly Play<V>[],
   name: string,
   inventory: readonly HostView<V>[],
-): readonly PreviewedStep[] {
+): readonly SkippedStep[] {
   const findHost = ({ hosts }: Play<V>): HostView<V> | undefined => hosts.find((host) => host.name === name);
   const running = new Set(selected.flatMap((play) => (findHost(play) === undefined ? [] : play.steps)));
 
@@ -32,7 +35,8 @@ export function prepareUnselectedSteps<V>(
     if (host === undefined) return [];
     return selectSteps(play, { tags: [], skipTags: [] }).flatMap((step) => {
       try {
-        return !running.has(step) && step.isFor(host) ? { dir: step.dir, prepared: step.prepare(host, inventory) } : [];
+        if (running.has(step) || !step.isFor(host)) return [];
+        return { role: step.role, dir: step.dir, prepared: step.prepare(host, inventory) };
       } catch {
         return [];
       }
@@ -48,6 +52,7 @@ export function createSkippedPreview(run: RunState, listSteps: ListSkippedSteps)
     for (const step of listSteps(host)) {
       await previewStep(run, await run.pool.open(host), step, (resources) => {
         for (const resource of resources) recordSkippedDeclaration(host, resource);
+        recordSkippedPackages(host, step.role, resources);
       });
       // The next `ensure` of a running role would report them as its own.
       reportPendingConversions();

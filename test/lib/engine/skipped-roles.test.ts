@@ -7,6 +7,8 @@ import {
   command,
   defineRole,
   type HostDeclarations,
+  pkg,
+  pkgAbsent,
   play,
   playbook,
   type Resource,
@@ -101,6 +103,30 @@ test('a change that a skipped role rules out is not made', async () => {
 
   expect([(await run([excusing, removing], '--tags', 'removing')).code, existsSync(marker)]).toEqual([0, false]);
   expect([(await run([asking, removing], '--tags', 'removing')).code, existsSync(marker)]).toEqual([0, true]);
+});
+
+test('a transaction learns the packages of skipped roles, except those that the run declares as absent', async () => {
+  const { run } = await createProject();
+  let declared: unknown;
+  const transaction: Resource<boolean> = {
+    ...stub('transaction'),
+    diff: () => [{ path: 'rival' }],
+    async apply(host) {
+      declared = await host.declaredPackages?.();
+      throw new Error('ends the run before its real package resource');
+    },
+  };
+  const steps = [
+    tasks('base', ({ ensure }) => ensure(pkg(['wall', 'old']))),
+    tasks('app', ({ ensure }) => ensure(transaction)),
+    tasks('uninstall', ({ ensure }) => ensure(pkgAbsent('old'))).tagged('never'),
+  ];
+
+  await run(steps, '--tags', 'app,uninstall');
+  expect(declared).toMatchObject([
+    { name: 'old', isAbsent: true, role: 'uninstall' },
+    { name: 'wall', isAbsent: false, role: 'base' },
+  ]);
 });
 
 test('skipped roles change and report nothing, even if they are broken', async () => {

@@ -27,11 +27,14 @@ export interface CheckedRun extends RunState {
 /** The last step may have shut a host down, and the run must not wait for it. */
 const limitMs = 10_000;
 
-/** Whether the role has failed its host after it had ended, or still may. */
-export const isUnverified = (host: string, role: string): boolean =>
-  [...unpassedChecksOf(host), ...listPostponedFaults()].some(
-    ({ scope }) => (scope.host ?? host) === host && (scope.role ?? role) === role,
-  );
+/** For a role that has ended: returns whether it can no longer fail its host. The function outlives the plays' state. */
+export function watchVerification(host: string, role: string): () => boolean {
+  const checks = unpassedChecksOf(host);
+  return () =>
+    ![...checks, ...listPostponedFaults()].some(
+      ({ scope }) => (scope.host ?? host) === host && (scope.role ?? role) === role,
+    );
+}
 
 /**
  * Runs the pending checks of these hosts, and fails each host on which a fault remains. Such a host keeps its changes.

@@ -2,7 +2,7 @@ import { asKonvergeError } from '../core/errors.ts';
 import { groupBy } from '../core/objects.ts';
 import { konvergeVersion } from '../core/package-version.ts';
 import { formatVersions } from '../core/stored-format.ts';
-import { isUnverified } from '../engine/final-checks.ts';
+import { watchVerification } from '../engine/final-checks.ts';
 import type { PreparedPlay } from '../engine/prepare.ts';
 import type { RunEvent } from '../report/events.ts';
 import { printToStderr } from '../report/index.ts';
@@ -28,9 +28,14 @@ export interface JournalRecorder {
   end(): boolean;
 }
 
-/** Removes and returns the roles before the first one that may still fail its host. */
-function takeVerified(ended: CompletedRole[]): readonly CompletedRole[] {
-  const first = ended.findIndex(({ host, role }) => isUnverified(host, role));
+interface EndedRole {
+  readonly entry: CompletedRole;
+  isVerified(): boolean;
+}
+
+/** Removes and returns the roles before the first one that has failed its host since it ended, or still may. */
+function takeVerified(ended: EndedRole[]): readonly EndedRole[] {
+  const first = ended.findIndex((role) => !role.isVerified());
   return ended.splice(0, first < 0 ? ended.length : first);
 }
 
@@ -45,7 +50,7 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   const skipped = new Set<string>();
   const isSkipped = ({ play, role }: CompletedRole): boolean => skipped.has(JSON.stringify([play, role]));
   /** By host, the roles that have ended and are not in the journal yet. */
-  const endedRoles = new Map<string, CompletedRole[]>();
+  const endedRoles = new Map<string, EndedRole[]>();
   let journal: Journal | undefined;
   const tryWrite = (write: () => void): void => {
     try {
@@ -58,8 +63,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
   tryWrite(() => {
     journal = startJournal(options, salt, [...pendingRoles.keys()]);
   });
-  const writeVerified = (ended: CompletedRole[]): void => {
-    for (const completed of takeVerified(ended)) tryWrite(() => journal?.add(completed));
+  const writeVerified = (ended: EndedRole[]): void => {
+    for (const { entry } of takeVerified(ended)) tryWrite(() => journal?.add(entry));
   };
   return {
     show(event) {
@@ -71,7 +76,8 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       const pending = pendingRoles.get(event.host) ?? [];
       const index = pending.findIndex(({ play, role }) => play === event.play && role === event.role);
       const ended = endedRoles.getOrInsertComputed(event.host, () => []);
-      if (index >= 0) ended.push(...pending.splice(index, 1));
+      const [entry] = index < 0 ? [] : pending.splice(index, 1);
+      if (entry !== undefined) ended.push({ entry, isVerified: watchVerification(event.host, event.role) });
       writeVerified(ended);
     },
     markSkipped: (play, role) => skipped.add(JSON.stringify([play, role])),
@@ -79,9 +85,10 @@ export function createJournalRecorder(plays: readonly PreparedPlay[], options: R
       [...pendingRoles].map(([host, pending]) => ({
         host,
         currentRole: currentRoles.get(host),
-        remaining: [...(endedRoles.get(host) ?? []), ...pending.filter((entry) => !isSkipped(entry))].map(
-          ({ role }) => role,
-        ),
+        remaining: [
+          ...(endedRoles.get(host) ?? []).map(({ entry }) => entry.role),
+          ...pending.filter((entry) => !isSkipped(entry)).map(({ role }) => role),
+        ],
         skipped: pending.filter(isSkipped).map(({ role }) => role),
       })),
     end() {

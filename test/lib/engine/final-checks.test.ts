@@ -265,10 +265,10 @@ test('--resume repeats a role whose check has had no time, because Ctrl-C came i
       }),
     ),
   );
-  const last = tasks('last', async ({ ensure }) => {
-    await ensure(locally('work', async () => undefined));
+  const interrupt = locally('interrupt', async () => {
     if (runs === 1) currentRun().stop.abort();
   });
+  const last = tasks('last', ({ ensure }) => ensure(interrupt));
   const book = playbook('site', ({ all }) => [play('Test', all, [starting, last])]);
 
   await runBook(book);

@@ -1,4 +1,5 @@
 import { asKonvergeError, KonvergeError } from '../core/errors.ts';
+import { addProjectNote } from '../core/warning.ts';
 import { createHostPool, type HostPool } from '../engine/host-pool.ts';
 import { runProbe } from '../engine/results.ts';
 import { createGuardReader } from '../engine/run-guard.ts';
@@ -7,6 +8,7 @@ import type { Host } from '../inventory/types.ts';
 import { withDecidedVars } from '../play/decided-vars.ts';
 import type { Guard } from '../play/guard.ts';
 import type { Stage, Stages } from '../play/stages.ts';
+import { laterStepsNoteId } from '../report/drift.ts';
 import { printToStderr } from '../report/index.ts';
 import { stageFile } from '../state/stage-file.ts';
 import { collectCredentials, rememberAnswers } from './credentials.ts';
@@ -59,10 +61,12 @@ export async function runInStages<V>(stages: Stages<V>, target: StageRun<V>, pre
     const { check } = run.flags;
     printToStderr(check ? `checking ${title}\nThe vars of the later steps are valid.` : title);
     if (!check && stage !== undefined) file.write(stage.name);
+    if (check && run.flags.exitCode) {
+      const later = steps.slice(1).map((step) => step.title);
+      addProjectNote(`the later steps will make changes: ${later.join('; ')}`, laterStepsNoteId);
+    }
     const exitCode = await runPlaybook({ ...run, prompter: prompter() });
-    // The later steps are changes even if this one has none.
-    if (check) return exitCode === 0 && run.flags.exitCode ? 5 : exitCode;
-    if (exitCode !== 0) return exitCode;
+    if (check || exitCode !== 0) return exitCode;
     file.remove();
   }
   return 0;

@@ -11,8 +11,11 @@ export function showsDrift({ status, changes }: Pick<EventOfType<'resource'>, 's
   return isChange({ status }) && (changes.length === 0 || !changes.every(isPackageMark));
 }
 
+/** A dry run in stages checks only the first. The later ones are changes even if that has none. */
+export const laterStepsNoteId = 'later-steps';
+
 /** With an unreadable record, the run cannot tell what is left on the host. A failed job must not fail the run that repairs it. */
-export const driftNoteIds: readonly string[] = [unreadableNoteId, failedJobNoteId];
+export const driftNoteIds: readonly string[] = [unreadableNoteId, failedJobNoteId, laterStepsNoteId];
 
 /** Whether the event fails `--check --exit-code`. */
 export const failsDriftCheck = (event: RunEvent): boolean =>

@@ -51,11 +51,11 @@ export function createJunitDocument(startedAt = new Date(), failsOnDrift = false
       if (event.type === 'run-start') for (const host of event.hosts) getCases(host);
       const isDrift = failsOnDrift && check && failsDriftCheck(event);
       if (event.type === 'resource') getCases(event.host).push({ ...toTestCase(event), isDrift });
-      if (event.type === 'note' && isDrift) getCases(event.host).push(toDriftCase(event));
       if (event.type === 'rescued') recordRescue(getCases(event.host), event);
       if (event.type === 'host-failed') recordFailure(getCases(event.host), event);
       if (event.type === 'note')
         getSuite(event.host, isProjectNote(event) ? event.role : event.host).notes.add(`${event.role}: ${event.text}`);
+      if (event.type === 'note' && isDrift) getCases(event.host).push(toDriftCase(event));
       if (event.type === 'run-end' && event.error !== undefined)
         getSuite('', 'project').cases.push({
           name: event.error.code,

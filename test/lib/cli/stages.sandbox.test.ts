@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
 import { z } from 'zod';
@@ -84,6 +85,14 @@ test.each([
 
 test('a dry run lists every step', async () => {
   expect((await run(['one', 'two'], '--check')).stderr).toMatch(/1 of 3: text one\n.*text two\n.*text last\n/);
+});
+
+test('the later steps are drift in the reports too, although the first one has no changes', async () => {
+  const junit = join(three.folder, 'drift.xml');
+  const { code, stdout } = await run(['one'], '--check', '--exit-code', '--junit', junit);
+  expect(code).toBe(5);
+  expect(readFileSync(junit, 'utf8')).toMatch(/<testsuite name="project".*\n.*<failure type="Drift" .*text last/);
+  expect(stdout).toContain('"exitCode":5');
 });
 
 test('invalid vars of a later stage stop the command before the first one', async () => {

@@ -42,7 +42,8 @@ export {
 } from '../cluster/features/kubeadm/kubelet.ts';
 export { leftoversStep } from '../cluster/features/leftovers/index.ts';
 export { limitSteps } from '../cluster/features/limit.ts';
-export { networkImageSteps, networkSteps } from '../cluster/features/network/schema.ts';
+export { networkImageSteps } from '../cluster/features/network/schema.ts';
+export { networkSteps } from '../cluster/features/network/steps.ts';
 export { lastWorkerPlays, nodeMetadataPlay } from '../cluster/features/nodes/index.ts';
 export { clusterPreflightSteps } from '../cluster/features/preflight.ts';
 export { usesHelm } from '../cluster/features/runtime.ts';

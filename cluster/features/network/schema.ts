@@ -44,8 +44,7 @@ const stepsOfPlugins = (select: (plugin: AnyPlugin) => Step<NetworkVars> | undef
       select(plugin)?.when(({ vars }: HostView<NetworkVars & PluginChoice>) => networkPlugin(vars) === plugin) ?? [],
   );
 
-/** The steps that install the configured network plugin. */
-export const networkSteps = stepsOfPlugins(({ install }) => install);
+export const installSteps = stepsOfPlugins(({ install }) => install);
 
 export const networkPreflightSteps = stepsOfPlugins(({ preflight }) => preflight);
 

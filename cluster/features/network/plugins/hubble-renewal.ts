@@ -2,17 +2,18 @@
 
 import { defineProbeKubectl } from '../../../../kube/api/kubectl.ts';
 import { adminConf } from '../../../../kube/paths.ts';
-import { type Probe, sh } from '../../../../lib/index.ts';
+import { type Probe, refused, type Step, sh, tasks } from '../../../../lib/index.ts';
 import { isAtLeast, named } from '../../../../lib/internal.ts';
 import { getBundleUrl } from '../../../core/mirrors.ts';
 import type { RunningDefault } from '../../../core/running-defaults.ts';
 import { type ClusterHost, isControlPlane } from '../../../core/topology.ts';
+import type { ClusterVars } from '../../../vars.ts';
 import { getCiliumVersion, getValue, isOn } from './cilium-values.ts';
 
 /** What issues Hubble's certificates. `none` means that Cilium is not installed, and undefined that the API did not answer. */
 type Issuer = 'cronJob' | 'helm' | 'none' | undefined;
 
-const issuerProbe = ({ address, vars }: ClusterHost): Probe<Issuer> => ({
+const issuerProbe = ({ address, vars }: Pick<ClusterHost, 'address' | 'vars'>): Probe<Issuer> => ({
   script: named(
     'hubble-issuer',
     sh`[ -f ${adminConf} ] || exit 0
@@ -57,3 +58,20 @@ export const hubbleRenewalDefault: RunningDefault<Issuer> = {
         : undefined;
   },
 };
+
+/** A run that has started without an API server has no default, and may have repaired one before it reaches Cilium. */
+export const hubbleRenewalStep: Step<ClusterVars> = tasks<ClusterVars>(
+  'hubble-renewal',
+  async ({ host, read }, vars) => {
+    const issuer = await read({ ...issuerProbe({ address: host.address, vars }), assumed: 'none' });
+    if (issuer !== 'cronJob') return;
+    throw refused(
+      "Cilium would lose its CronJob for Hubble's certificates, which this run could not see when it started",
+      {
+        fix: 'run again, now that an API server answers, or set network.cilium.values.hubble.tls.auto.method',
+      },
+    );
+  },
+)
+  .when((host: ClusterHost) => isUndecided(host))
+  .tagged('network');

@@ -72,6 +72,7 @@ async function checkHost(
 ): Promise<readonly FoundFault[]> {
   if (checks.length === 0) return [];
 
+  const askedAt = performance.now();
   // `--check` has changed nothing, so the host would give the same answers.
   const results = run.check ? [] : await ask(run, host, checks);
   const found = checks.flatMap((check, i) =>
@@ -79,8 +80,11 @@ async function checkHost(
   );
   const remaining = await decideByPlaybook(host, run.previewSkipped, () => dropExcused(host, found));
 
-  // An interrupted run does not wait until a check is due, so it proves nothing.
-  for (const check of currentRun().stop.signal.aborted ? [] : checks)
+  // An interrupted run may not wait until a check is due, or for its answer. Such a check proves nothing.
+  const conclusive = currentRun().stop.signal.aborted
+    ? checks.filter(({ notBefore = 0 }, i) => notBefore <= askedAt && results[i]?.code === 0)
+    : checks;
+  for (const check of conclusive)
     if (!remaining.some(({ scope }) => scope.role === check.scope.role)) releaseCheck(host, check);
   return selectFailing(run, host, remaining);
 }

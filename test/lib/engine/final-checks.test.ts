@@ -261,7 +261,11 @@ test('--resume repeats a role whose check has had no time, because Ctrl-C came i
     ensure(
       locally('start', async () => {
         runs += 1;
-        setFinalCheck(host.name, 'service', { script: sh`:`, judge: () => (runs > 1 ? [ignored] : []) });
+        setFinalCheck(host.name, 'service', {
+          script: sh`:`,
+          notBefore: performance.now() + (runs > 1 ? 0 : 60_000),
+          judge: () => (runs > 1 ? [ignored] : []),
+        });
       }),
     ),
   );
@@ -273,6 +277,29 @@ test('--resume repeats a role whose check has had no time, because Ctrl-C came i
 
   await runBook(book);
   expect(await runBook(book, '--resume')).toMatchObject({ code: 2, failures: [{ error: { id: ignored.id } }] });
+});
+
+test('after Ctrl-C, --resume skips a host that has finished its batch and passed a check that was due', async () => {
+  const { runBook } = await createProject(['web1', 'web2']);
+  const deployed: string[] = [];
+  const installing = tasks('install', ({ ensure, host }) =>
+    ensure(
+      locally('install', async () => {
+        setFinalCheck(host.name, 'sources', { script: sh`:`, judge: () => [] });
+        if (host.name === 'web2' && !deployed.includes('stop')) {
+          deployed.push('stop');
+          currentRun().stop.abort();
+        }
+      }),
+    ),
+  );
+  const deploying = tasks('deploy', ({ ensure, host }) =>
+    ensure(locally('deploy', async () => void deployed.push(host.name))),
+  );
+  const book = playbook('site', ({ all }) => [play('Test', all, [installing, deploying], { serial: 1 })]);
+
+  await runBook(book);
+  expect([(await runBook(book, '--resume')).code, deployed]).toEqual([0, ['web1', 'stop', 'web2']]);
 });
 
 test("a role's catch does not hide a fault of its own code", async () => {

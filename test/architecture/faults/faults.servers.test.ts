@@ -37,8 +37,11 @@ async function runCase(id: string, prepare: (folder: string) => void) {
   return cases[id]?.(folder);
 }
 
+/** A case that takes no folder gets only the project's `accept`, which is empty in both. */
+const projectsOf = (id: string) => Object.entries(cases[id]?.length === 0 ? { bare: projects.bare } : projects);
+
 describe.each([...faultIds].toSorted())('%s', (id) => {
-  test.each(Object.entries(projects))('fails the project %s', async (_, prepare) => {
+  test.each(projectsOf(id))('fails the project %s', async (_, prepare) => {
     const error = await runCase(id, prepare).then(
       () => undefined,
       (thrown) => thrown,

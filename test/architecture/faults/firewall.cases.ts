@@ -3,15 +3,15 @@ import { client, firewalldMachine, routeForGuest, ufwMachine } from '../../lib/r
 import type { FaultCases } from './case.ts';
 import { runOn } from './run-on.ts';
 
-async function withUfw(prepare: Script = sh``) {
-  const machine = await ufwMachine();
+async function withUfw(prepare: Script = sh``, isActive = true) {
+  const machine = await ufwMachine({ isActive });
   await machine.sh(sh`mount --bind /dev/null /usr/bin/firewall-cmd; ${prepare}`);
   return runOn(machine);
 }
 
 export const cases: FaultCases = {
   async 'firewall-inactive'() {
-    const run = await withUfw(sh`ufw disable`);
+    const run = await withUfw(sh``, false);
     await run(() => [firewallRule('80/tcp', { action: 'deny' })]);
   },
   async 'firewall-exception'() {
@@ -24,7 +24,7 @@ export const cases: FaultCases = {
     await run(() => [firewallRule('80/tcp', { from: client })]);
   },
   async 'firewall-forwarding'() {
-    const run = await withUfw(sh`ufw disable; ${routeForGuest}`);
+    const run = await withUfw(routeForGuest, false);
     await run(() => firewallEnabled());
   },
   async 'firewall-limit-removed'() {

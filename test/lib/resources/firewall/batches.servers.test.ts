@@ -44,12 +44,11 @@ async function compare(host: Machine, resources: readonly AnyResource[], reset: 
 
 /** An inactive ufw is twice as fast, and writes the same files. */
 async function ufwWith(setup: Script, isActive = false) {
-  const host = await ufwMachine();
+  const host = await ufwMachine({ isActive });
   await host.sh(sh`mount --bind /dev/null /usr/bin/firewall-cmd
-${isActive ? sh`:` : sh`ufw disable`}
 ${setup}
 cp /etc/ufw/user*.rules /srv`);
-  const reset = sh`cp /srv/user*.rules /etc/ufw; rm -rf /var/lib/konverge; ufw reload`;
+  const reset = sh`cp /srv/user*.rules /etc/ufw; rm -rf /var/lib/konverge; ${isActive ? sh`ufw reload` : sh`:`}`;
   const observe = sh`cat /etc/ufw/user*.rules; iptables -S ufw-user-input 2>&1 || :`;
   return { host, reset, compare: (resources: readonly AnyResource[]) => compare(host, resources, reset, observe) };
 }

@@ -27,16 +27,21 @@ ip -n guest address add ${guest}/24 dev eth0; ip -n guest link set eth0 up
 ip -n guest route add default via 10.88.0.1; ip -n outside route add ${guest} via ${server}
 echo 1 >/proc/sys/net/ipv4/ip_forward`;
 
-/** A machine with an active ufw that allows SSH. */
-export async function ufwMachine(): Promise<Machine> {
+/** A machine with a ufw that allows SSH. */
+export async function ufwMachine({ isActive = true } = {}): Promise<Machine> {
   const host = await machineWithOwnNetwork();
   // ufw would load kernel modules and set sysctls, which are not all part of the namespace.
   await host.sh(sh`${connectOutside}
 printf 'IPT_SYSCTL=\nIPT_MODULES=\n' >>/etc/default/ufw
 printf 'ENABLED=no\nLOGLEVEL=off\n' >/etc/ufw/ufw.conf
-ufw allow 22/tcp; ufw --force enable`);
+ufw allow 22/tcp
+${isActive ? sh`ufw --force enable` : sh`:`}`);
   return host;
 }
+
+/** Each start of firewall-cmd takes about as much CPU time as the start of firewalld, so it does not poll until then. */
+const firewalldIsOnBus = sh`dbus-send --system --print-reply --dest=org.freedesktop.DBus / \
+  org.freedesktop.DBus.GetNameOwner string:org.fedoraproject.FirewallD1`;
 
 /** A machine with a running firewalld, whose default zone has the service `ssh`. */
 export async function firewalldMachine(): Promise<Machine> {
@@ -50,7 +55,7 @@ dbus-daemon --system --nofork --nopidfile >/dev/null 2>&1 & echo $! >>/run/test.
 until [ -S /run/dbus/system_bus_socket ]; do sleep 0.05; done
 echo CleanupModulesOnExit=no >>/etc/firewalld/firewalld.conf
 firewalld --nofork >/dev/null 2>&1 & echo $! >>/run/test.pids
-until firewall-cmd --state >/dev/null 2>&1; do sleep 0.2; done`);
+until { ${firewalldIsOnBus} && firewall-cmd --state; } >/dev/null 2>&1; do sleep 0.2; done`);
   return host;
 }
 

@@ -32,12 +32,17 @@ WantedBy=multi-user.target
 
 const works = waitFor('the app works', { until: sh`! grep -q wrong /run/loaded`, seconds: 0, fix: 'correct it' });
 
-function app(content: string, { action = 'restartOn', extra = '' } = {}) {
+function app(content: string, { action = 'restartOn', extra = '', options = {} } = {}) {
   const config = file('/etc/app.conf', { content });
   const unitFile = unit('app.service', { content: unitText(extra) });
   const watched = action === 'restartOn' ? { restartOn: [config, unitFile] } : { reloadOn: [config] };
-  return withRollback(config, unitFile, service('app', { enabled: true, running: true, ...watched }), works);
+  const running = service('app', { enabled: true, running: true, ...watched, ...options });
+  return withRollback(config, unitFile, running, works);
 }
+
+/** For a run that only prepares a test. Otherwise, it ends five seconds after the start of the service. */
+const briefly = { stayUpSeconds: 1 };
+const firstApp = (action?: string) => app('good\n', { action, options: briefly });
 
 async function run(boxes: Sandbox | readonly Sandbox[], resources: () => Ensurable, check = false) {
   const all = [boxes].flat();
@@ -60,7 +65,7 @@ const state = (box: Sandbox) =>
 const invocation = (box: Sandbox) => output(box, sh`systemctl show --value -p InvocationID app`);
 const nothing = { errors: [], changed: [], rollbacks: [], notes: [] };
 
-async function installed(resources = () => app('good\n')) {
+async function installed(resources: () => Ensurable = firstApp) {
   const box = await withSystemd();
   expect((await run(box, resources)).errors).toEqual([]);
   return box;
@@ -98,7 +103,7 @@ test.each([
 ])(
   'the previous settings run again if %s, and a run with them changes nothing',
   async (_, content, action, message) => {
-    const box = await installed(() => app('good\n', { action }));
+    const box = await installed(() => firstApp(action));
     const before = await invocation(box);
 
     const failed = await run(box, () => app(content, { action }));
@@ -207,7 +212,7 @@ test('a run rolls back the changes that a killed run of 387ac8fb has left', asyn
 test('a host without its turn starts the service that a killed run has stopped', async () => {
   const withOld = (content: string) => withRollback(service('old', { running: false }), ...app(content).slice(0, -1));
   const oldUnit = unit('old.service', { content: '[Service]\nExecStart=/bin/sleep infinity\n' });
-  const both = () => [oldUnit, service('old', { running: true }), app('good\n')];
+  const both = () => [oldUnit, service('old', { running: true, ...briefly }), firstApp()];
   const boxes = await Promise.all([installed(both), installed(both)]);
   const oldState = () => output(boxes[1], sh`systemctl is-active old`);
   await run(boxes[1], () => killedAfter(withOld('better\n').slice(0, -1)));

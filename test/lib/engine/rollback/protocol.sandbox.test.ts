@@ -10,6 +10,9 @@ const withShop = (shop: string) => ({ contents: { ...firstProject.contents, shop
 const shopOf = (machine: Machine) => [machine.file('shop'), machine.loaded('shop')];
 const original = ['good shop 0', 'good shop 0'];
 
+/** The number of writes that a change has needed in an earlier test, so that the search for it is not repeated. */
+const writesNeeded = new Map<string, number>();
+
 /** Kills a run as soon as the service has loaded the content. */
 async function leaveUnconfirmed(
   machine: Machine,
@@ -18,9 +21,12 @@ async function leaveUnconfirmed(
   role: RoleName = 'shop',
 ) {
   const contents = { ...firstProject.contents, [role]: content };
-  for (let after = 0; after < 10 && machine.loaded(role) !== content; after++) {
-    await (after === 0 ? machine.save(0) : machine.restore(0));
+  const change = JSON.stringify([contents, request]);
+  const first = writesNeeded.get(change) ?? 0;
+  for (let after = first; after < 10 && machine.loaded(role) !== content; after++) {
+    await (after === first ? machine.save(0) : machine.restore(0));
     await deploy([machine], { contents, ...request, kill: { after, isInScript: true } });
+    if (machine.loaded(role) === content) writesNeeded.set(change, after);
   }
   expect([machine.loaded(role), machine.hasSavedState()]).toEqual([content, true]);
 }

@@ -48,6 +48,7 @@ export const inventory = defineInventory({ vars: groupVars('group_vars', z.objec
       'HOME=/home/ada',
       'TARGET_HOME=/home/ada',
       'XDG_STATE_HOME=/home/ada/state',
+      'KONVERGE_TYPE_CHECK=0',
     ];
     const [program = '', ...args] = [
       ...wrap,

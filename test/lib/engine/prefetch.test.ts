@@ -213,14 +213,23 @@ function resetFiles(files: Readonly<Record<string, string>>): void {
   for (const [path, fileText] of Object.entries(files)) writeFileSync(join(dir, path), fileText);
 }
 
+let convergedFiles: Readonly<Record<string, string>> | undefined;
+/** Puts the hosts into the state after one run of the plays. Only the first call runs them. */
+async function converge(): Promise<void> {
+  resetFiles(convergedFiles ?? {});
+  if (convergedFiles !== undefined) return;
+  await run(plays());
+  convergedFiles = readFiles();
+}
+
 const trips = (): readonly number[] => names.map((name) => sessions.get(name)?.trips ?? 0);
 
 describe('prefetching', () => {
   for (const [title, drift] of Object.entries(scenarios)) {
     for (const check of [true, false]) {
       it(`gives the same events and files as live probing: ${title}${check ? ', --check' : ''}`, async () => {
-        resetFiles({});
-        if (title !== 'bare hosts') await run(plays());
+        if (title === 'bare hosts') resetFiles({});
+        else await converge();
         const before = { ...readFiles(), ...drift };
         resetFiles(before);
         const live = await run(plays(), { check, probeCache: disabledCache() });
@@ -248,8 +257,7 @@ describe('prefetching', () => {
   });
 
   it('takes one round trip per level of dependent probes, regardless of the number of roles', async () => {
-    resetFiles({});
-    await run(plays());
+    await converge();
     const before = trips();
     expect(JSON.stringify(await run(plays()))).not.toContain('"changed"');
     // Each host needs two; the other hosts send three more to h1.
@@ -259,8 +267,7 @@ describe('prefetching', () => {
 
 describe('an external change during a run', () => {
   it('is reported correctly, because a resource is probed again before an apply', async () => {
-    resetFiles({});
-    await run(plays());
+    await converge();
     writeFileSync(pathOn('h1', 'b'), 'drifted');
     const externalEdit = role('by-hand', async ({ check, host: { name } }) => {
       if (!check && existsSync(pathOn(name, 'a'))) writeFileSync(pathOn(name, 'b'), 'later');
@@ -272,8 +279,7 @@ describe('an external change during a run', () => {
   });
 
   it('is found by the next run if the prefetched state was up to date', async () => {
-    resetFiles({});
-    await run(plays());
+    await converge();
     const externalEdit = role('by-hand', async ({ check, host: { name } }) => {
       if (!check) writeFileSync(pathOn(name, 'b'), 'later');
     });

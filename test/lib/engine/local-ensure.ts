@@ -1,7 +1,6 @@
 // Runs the real `ensure` in a shell of this machine.
 
-import { execFileSync } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { lstatSync, mkdtempSync, readdirSync, readFileSync, readlinkSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { beforeAll, vi } from 'vitest';
@@ -12,11 +11,13 @@ import { type AnyResource, command, lines, sh } from '../../../lib/index.ts';
 import { restorablePaths, restoreFiles } from '../../../lib/resources/handlers/rollback.ts';
 
 export let local: Session;
+/** The `XDG_STATE_HOME` of `local`. */
+export let stateHome: string;
 
 /** Opens `local` for the tests of one file. They compare its state directory, so it gets its own. */
 export const useLocalSession = (): void =>
   beforeAll(async () => {
-    const stateHome = mkdtempSync(join(tmpdir(), 'konverge-state-'));
+    stateHome = mkdtempSync(join(tmpdir(), 'konverge-state-'));
     vi.stubEnv('XDG_STATE_HOME', stateHome);
     local = await connectLocal().finally(() => vi.unstubAllEnvs());
     return () => local.close().finally(() => rmSync(stateHome, { recursive: true }));
@@ -55,11 +56,22 @@ export async function ensure(session: Session, resources: readonly AnyResource[]
   return JSON.parse(JSON.stringify(log).replaceAll(/\.konverge\.\w+/g, '.konverge.RANDOM'));
 }
 
-export const listTree = (dir: string): string =>
-  execFileSync('sh', ['-c', "{ find . -printf '%p %y %m %l\\n'; grep -r '' .; } | sort"], {
-    cwd: dir,
-    encoding: 'utf8',
-  });
+/** Lists `path` and all below it in `dir`: each entry as `PATH TYPE MODE TARGET`, and each line of a file as `PATH:LINE`. */
+function describeEntry(dir: string, path: string): readonly string[] {
+  const location = join(dir, path);
+  const stats = lstatSync(location);
+  const entry = (type: string, target = '') => `${path} ${type} ${(stats.mode & 0o7777).toString(8)} ${target}`;
+  if (stats.isSymbolicLink()) return [entry('l', readlinkSync(location))];
+  if (stats.isDirectory())
+    return [entry('d'), ...readdirSync(location).flatMap((name) => describeEntry(dir, `${path}/${name}`))];
+
+  const text = readFileSync(location, 'utf8');
+  const content = text === '' ? [] : text.replace(/\n$/, '').split('\n');
+  return [entry('f'), ...content.map((line) => `${path}:${line}`)];
+}
+
+/** Starts no process, because tests call it after every script. */
+export const listTree = (dir: string): string => `${describeEntry(dir, '.').toSorted().join('\n')}\n`;
 
 /** A stub of a `service` whose `validate` fails. It saves and restores the files with the code of the real one. */
 export const rejectingService = (watched: readonly AnyResource[]): AnyResource => ({

@@ -18,9 +18,9 @@ import {
 import { listResources } from '../../../lib/resources/ensurable.ts';
 import { backupDir, backupRoot } from '../../../lib/resources/handlers/rollback.ts';
 import { stampPath } from '../../../lib/resources/handlers/watch.ts';
-import { rootStateDir, statePath } from '../../../lib/script/state-dir.ts';
+import { statePath } from '../../../lib/script/state-dir.ts';
 import { currentOwner, tempDir } from '../../support/resource-harness.ts';
-import { ensure, listTree, local, rejectingService, useLocalSession, withSequence } from './local-ensure.ts';
+import { ensure, listTree, local, rejectingService, stateHome, useLocalSession, withSequence } from './local-ensure.ts';
 
 useLocalSession();
 
@@ -95,9 +95,9 @@ rm -rf "\${XDG_STATE_HOME:?}"/konverge/*`,
   ]);
 
 /** Returns the files and konverge's state, without the random stamps and names of attempts. */
-async function readHost(dir: string): Promise<string> {
-  const [state] = await host.run([sh`cd ${statePath(rootStateDir)} && { find . -type f; grep -r '' .; } | sort`]);
-  return `${listTree(dir)}${state?.stdout.toString()}`
+function readHost(dir: string): string {
+  const stateFiles = listTree(stateHome).replaceAll(/^\S+ [dl] \d+ .*\n/gm, '');
+  return `${listTree(dir)}${stateFiles}`
     .replaceAll(/[\da-f-]{8}-[\da-f-]{27}/g, 'STAMP')
     .replaceAll(/\d{8}T\d{6}Z-[\da-f]{8}/g, 'ATTEMPT');
 }
@@ -106,9 +106,9 @@ async function readHost(dir: string): Promise<string> {
 async function observe(dir: string, resources: readonly AnyResource[], isBatched: boolean, damage = sh``) {
   await reset(dir);
   await host.run([damage]);
-  const states = [await readHost(dir)];
-  const record = async (): Promise<void> => {
-    const state = await readHost(dir);
+  const states = [readHost(dir)];
+  const record = (): void => {
+    const state = readHost(dir);
     if (state !== states.at(-1)) states.push(state);
   };
 
@@ -118,7 +118,7 @@ async function observe(dir: string, resources: readonly AnyResource[], isBatched
     const results = [];
     for (const step of steps) {
       const [result] = (await host.runSequence([step], [])).steps;
-      if (step.isCheck !== true) await record();
+      if (step.isCheck !== true) record();
       if (result !== undefined) results.push(result);
       if (result?.code !== 0) break;
     }
@@ -127,7 +127,7 @@ async function observe(dir: string, resources: readonly AnyResource[], isBatched
   const session = withSequence(isBatched ? stepByStep : undefined);
   session.run = async (scripts, options) => {
     const results = await host.run(scripts, options);
-    await record();
+    record();
     return results;
   };
 

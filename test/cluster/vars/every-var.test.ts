@@ -39,6 +39,9 @@ const batches = [...new Set(allPaths.map(({ length }) => length))].flatMap((dept
 /** Values of every type: too small, too large, empty, malformed, and with an unknown key. */
 const invalidValues = [null, true, -1e9, 1.5, 1e12, '', '?! ', [], ['?! '], { '?! ': 1 }];
 
+/** Invalid vars are parsed again for each host, with the same result. */
+const oneHost = { hosts: { mn01: { address: '192.168.10.11' } }, groups: { controlPlane: ['mn01'], workers: [] } };
+
 /** Returns the problems reported for the base vars with `value` set at all these paths. */
 async function reportProblems(paths: readonly Path[], value: unknown): Promise<string> {
   const document = parseDocument(baseVars);
@@ -47,7 +50,8 @@ async function reportProblems(paths: readonly Path[], value: unknown): Promise<s
     if (isScalar(document.getIn(path.slice(0, -1), true))) document.deleteIn(path.slice(0, -1));
     document.setIn(path, document.createNode(value));
   }
-  const [, ...lines] = (await rejectionMessage(loadFixture({ files: { 'all.yaml': String(document) } }))).split('\n');
+  const files = { 'all.yaml': String(document) };
+  const [, ...lines] = (await rejectionMessage(loadFixture({ ...oneHost, files }))).split('\n');
   return lines.join('\n');
 }
 

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { applyProjectSettings } from '../../../lib/cli/check-project.ts';
 import { buildProjectManifest } from '../../../lib/cli/project-manifest.ts';
+import { readProjectSettings } from '../../../lib/cli/project-settings.ts';
 import { resetProcessRun } from '../../../lib/core/run.ts';
 import { checkoutWithDeclarations, installIn } from '../../support/install-package.ts';
 import { tempDir } from '../../support/resource-harness.ts';
@@ -37,7 +38,13 @@ async function runCase(id: string, prepare: (folder: string) => void) {
   return cases[id]?.(folder);
 }
 
-/** A case that takes no folder gets only the project's `accept`, which is empty in both. */
+test.each(Object.entries(projects))('the project %s has no setting but its identity', async (_, prepare) => {
+  const folder = await tempDir();
+  prepare(folder);
+  expect(readProjectSettings(folder)).toEqual({ settings: { accepted: [], identity: expect.anything() }, unknown: [] });
+});
+
+/** A case that takes no folder gets only these settings, so it would be the same in both projects. */
 const projectsOf = (id: string) => Object.entries(cases[id]?.length === 0 ? { bare: projects.bare } : projects);
 
 describe.each([...faultIds].toSorted())('%s', (id) => {

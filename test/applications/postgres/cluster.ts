@@ -6,6 +6,7 @@ import { type AnyResource, type Script, sh, tasks } from '../../../lib/index.ts'
 import { machine } from '../../lib/resources/machine.ts';
 import { engineOn } from '../../lib/resources/services/daemons.ts';
 import { withSystemd } from '../../lib/resources/systemd.ts';
+import { debianPrograms } from '../../support/postgres-server.ts';
 import { requireTier } from '../../support/require-tier.ts';
 import { clientsOf } from './server.ts';
 
@@ -53,7 +54,7 @@ done`);
   const cluster = `${version}/${name}`;
   return {
     ...host,
-    ...clientsOf({ ...environment, env: { ...environment.env, PGPORT: String(port) } }),
+    ...clientsOf(debianPrograms(), { ...environment, env: { ...environment.env, PGPORT: String(port) } }),
     port,
     cluster,
     directory: `/etc/postgresql/${cluster}`,

@@ -160,7 +160,7 @@ test('databases and extensions', async () => {
 });
 
 test('a dry run, one round trip, a server that is down, and a standby', async () => {
-  const server = await startServer();
+  const server = await startServer('Debian', 'UTF8', { hasClusterTools: true });
   const resources = declareShop();
   const [, , database] = resources;
   const grant = postgresGrant('reports', read);

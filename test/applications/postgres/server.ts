@@ -1,7 +1,6 @@
 // Real PostgreSQL servers in a sandbox: Debian's, and conda-forge's 18.
 
 import { randomInt } from 'node:crypto';
-import { readdirSync } from 'node:fs';
 import { onTestFinished } from 'vitest';
 import { type AnyResource, sh } from '../../../lib/index.ts';
 import { expectChanges } from '../../lib/resources/interrupt.ts';
@@ -9,6 +8,7 @@ import type { Machine } from '../../lib/resources/machine.ts';
 import { machine } from '../../lib/resources/machine.ts';
 import { machineWithOwnNetwork } from '../../lib/resources/own-network.ts';
 import { condaEnvironment } from '../../support/conda.ts';
+import { debianPrograms, postgresData } from '../../support/postgres-server.ts';
 import { requireTier } from '../../support/require-tier.ts';
 import { type RunEnvironment, runOn } from '../../support/resource-harness.ts';
 
@@ -17,7 +17,7 @@ export type Build = (typeof builds)[number];
 
 function programsOf(build: Build): string {
   requireTier('servers', 'PostgreSQL');
-  if (build === 'Debian') return `/usr/lib/postgresql/${readdirSync('/usr/lib/postgresql').toSorted().at(-1)}/bin`;
+  if (build === 'Debian') return debianPrograms();
   // The user postgres must be able to read it.
   return `${condaEnvironment('postgresql-18', ['postgresql=18'], '/usr/lib/konverge-test')}/bin`;
 }
@@ -52,9 +52,19 @@ export interface Server extends RunningServer {
 export const dataDir = '/srv/pg/data';
 export const logFile = '/srv/pg/log';
 
-/** Starts a server that logs every statement. The machine's psql is that of the server, and uses it by default. */
-export async function startServer(build: Build = 'Debian', encoding = 'UTF8'): Promise<Server> {
+/**
+ * Starts a server that logs every statement. The machine's psql is that of the server, and uses it by default.
+ *
+ * The server is none of Debian's clusters. Without `hasClusterTools`, the machine lacks pg_lsclusters, as other systems do.
+ * It would list nothing before each query, and take longer than the query.
+ */
+export async function startServer(
+  build: Build = 'Debian',
+  encoding = 'UTF8',
+  { hasClusterTools = false } = {},
+): Promise<Server> {
   const programs = programsOf(build);
+  const data = await postgresData(programs, ['-E', encoding, '--auth-local=peer', '--auth-host=scram-sha-256']);
   // conda-forge's psql looks for the socket in /tmp, which all sandboxes share.
   const port = randomInt(20_000, 60_000);
   const box = await machineWithOwnNetwork();
@@ -65,23 +75,32 @@ export async function startServer(build: Build = 'Debian', encoding = 'UTF8'): P
   const control = (...args: readonly string[]) =>
     host.sh(sh`runuser -u postgres -- pg_ctl -s -D ${dataDir} -l ${logFile} ${args}`);
   await host.sh(sh`chmod 755 /run /srv; install -d -o postgres /run/postgresql /srv/pg; rm -rf /etc/postgresql/*
-runuser -u postgres -- initdb --no-sync --locale C -E ${encoding} --auth-local peer --auth-host scram-sha-256 ${dataDir}
+cp -a ${data} ${dataDir}
 printf '%s\n' 'fsync = off' 'log_statement = all' >>${dataDir}/postgresql.conf`);
+  if (!hasClusterTools) await host.sh(sh`mount --bind /dev/null /usr/bin/pg_lsclusters`);
   await control('start');
   onTestFinished(async () => {
     await control('stop', '-m', 'immediate').catch(() => '');
   });
 
-  return { ...host, ...clientsOf(environment), port, programs, logFile, control, restart: () => control('restart') };
+  return {
+    ...host,
+    ...clientsOf(programs, environment),
+    port,
+    programs,
+    logFile,
+    control,
+    restart: () => control('restart'),
+  };
 }
 
 /** Like `expectChanges`. The last change names the server. */
 export const expectServerChanges = (server: Server, resource: AnyResource, changes: readonly string[]): Promise<void> =>
   expectChanges(server, resource, [...changes, `server port ${server.port}`]);
 
-/** The environment's PGPORT selects the server. */
-export function clientsOf(environment: RunEnvironment): Clients {
-  const client = sh`psql -X -qAt`;
+/** The environment's PGPORT selects the server. Debian's wrapper for psql is slow, so this takes the one in `programs`. */
+export function clientsOf(programs: string, environment: RunEnvironment): Clients {
+  const client = sh`${programs}/psql -X -qAt`;
   return {
     async sql(text, database = 'postgres') {
       const script = sh`PGCLIENTENCODING=UTF8 PGDATABASE=${database} runuser -u postgres -- ${client} -v ON_ERROR_STOP=1`;

@@ -1,19 +1,28 @@
 // Real MariaDB and MySQL servers, each on a socket in a temporary folder, and by default without a network port.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { createServer } from 'node:net';
-import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
-import { promisify } from 'node:util';
 import { onTestFinished } from 'vitest';
+import { sh } from '../../lib/index.ts';
 import { condaEnvironment } from './conda.ts';
+import { dataTemplate } from './data-template.ts';
 import { requireTier } from './require-tier.ts';
+import { runOn } from './resource-harness.ts';
 import type { Sandbox } from './sandbox.ts';
-
-const run = promisify(execFile);
 
 /** Debian's MariaDB, or a version of conda-forge's MySQL. */
 export type Flavor = 'MariaDB' | 'MySQL 8.4' | 'MySQL 9.6';
@@ -23,16 +32,28 @@ export type MysqlServer = Awaited<ReturnType<typeof startMysql>>;
 function programsOf(flavor: Flavor) {
   if (flavor === 'MariaDB') {
     const flags = ['--innodb-log-file-size=4M'];
-    const install = ['/usr/bin/mariadb-install-db', '--no-defaults', '--skip-test-db', '--skip-name-resolve'];
+    const install = sh`mariadb-install-db --no-defaults --skip-test-db --skip-name-resolve`;
     return { name: 'mariadb', client: '/usr/bin/mariadb', server: '/usr/sbin/mariadbd', install, flags };
   }
 
   const version = flavor.replace('MySQL ', '');
   const prefix = condaEnvironment(`mysql-${version}`, [`mysql-server=${version}`, `mysql-client=${version}`]);
   const server = join(prefix, 'bin/mysqld');
-  const flags = ['--user=root', '--mysqlx=0', '--innodb-redo-log-capacity=8M', '--performance-schema=0'];
-  const install = [server, '--no-defaults', '--initialize-insecure'];
+  const flags = [
+    '--user=root',
+    '--mysqlx=0',
+    '--innodb-redo-log-capacity=8M',
+    '--performance-schema=0',
+    '--innodb-log-writer-threads=0',
+  ];
+  const install = sh`${server} --no-defaults --initialize-insecure`;
   return { name: 'mysql', client: join(prefix, 'bin/mysql'), server, install, flags };
+}
+
+/** Returns a data directory to copy. `options` are flags for its installation. */
+export function mysqlData(flavor: Flavor, options: readonly string[] = []): Promise<string> {
+  const { server, install, flags } = programsOf(flavor);
+  return dataTemplate(server, sh`${install} --datadir="$PWD/data" --tmpdir="$PWD" ${[...flags, ...options]}`);
 }
 
 async function findFreePort(): Promise<number> {
@@ -44,19 +65,15 @@ async function findFreePort(): Promise<number> {
 }
 
 /**
- * Starts a new server that logs every statement. `settings` are flags for its installation and its start. With `hasPort`,
+ * Starts a new server that logs every statement. `settings` are flags for its start. With `hasPort`,
  * it also listens on the loopback address.
  */
 export async function startMysql(flavor: Flavor, settings: readonly string[] = [], { hasPort = false } = {}) {
   requireTier('servers', flavor);
-  const {
-    name,
-    client,
-    server,
-    install: [installer = '', ...installFlags],
-    flags,
-  } = programsOf(flavor);
-  const folder = mkdtempSync(join(tmpdir(), 'konverge-mysql-'));
+  const { name, client, server, flags } = programsOf(flavor);
+  const template = await mysqlData(flavor);
+  // The servers sync their files after each DDL statement, which costs nothing on tmpfs.
+  const folder = mkdtempSync('/dev/shm/konverge-mysql-');
   const [data, bin, socket] = [join(folder, 'data'), join(folder, 'bin'), join(folder, 'socket')];
   // A server that starts deletes the temporary tables that it finds in its tmpdir.
   const common = [
@@ -67,7 +84,7 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
     ...flags,
     ...settings,
   ];
-  await run(installer, [...installFlags, ...common]);
+  cpSync(template, data, { recursive: true });
 
   // A host has only the client of its own server. This wrapper records its arguments.
   mkdirSync(bin);
@@ -96,17 +113,20 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
       '--binary-mode',
       '--default-character-set=utf8mb4',
     ];
-    const running = run(client, login === undefined ? args : [...args, '--force'], {
-      env: login === undefined ? {} : { MYSQL_PWD: login.password },
-    });
-    running.child.stdin?.on('error', () => {}).end(statements);
-    return (await running).stdout.trim();
+    const { code, stdout, stderr } = await runOn(
+      'dash',
+      sh`exec ${client} ${login === undefined ? args : [...args, '--force']}`,
+      { env: { HOME: folder, ...(login !== undefined && { MYSQL_PWD: login.password }) } },
+      statements,
+    );
+    if (code !== 0) throw new Error(`${name} failed (exit ${code}): ${stderr.toString()}`);
+    return stdout.toString().trim();
   }
 
   async function start() {
     const child = spawn(server, ['--no-defaults', ...common, ...listen, ...logs, ...raw], { stdio: 'ignore' });
     const exited = once(child, 'exit');
-    while ((await sql('SELECT 1').catch(() => '')) === '') {
+    while (!existsSync(socket) || (await sql('SELECT 1').catch(() => '')) === '') {
       if (child.exitCode !== null)
         throw new Error(`${flavor} did not start:\n${readFileSync(`${data}/error.log`, 'utf8')}`);
       await setTimeout(100);

@@ -14,6 +14,13 @@ const overlayDirs = ['etc', 'var', 'usr', 'opt', 'root'];
 /** Which of its packages arrived as dependencies differs from machine to machine, and `pkg` would mark those. */
 export const forgetAutomaticMarks: Script = sh`rm -f /var/lib/apt/extended_states`;
 
+/**
+ * Leaves a Debian host without sources and package lists, on which only dpkg is installed. Each start of apt and dpkg
+ * would otherwise read the lists of this machine, and the names of all its files.
+ */
+export const emptyDebianHost: Script = sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /var/lib/dpkg/triggers/*
+dpkg-query -s dpkg | sed '/Depends:/d' >/run/dpkg-status && mv /run/dpkg-status /var/lib/dpkg/status`;
+
 export interface PackageSandbox extends RunEnvironment {
   /** Runs a script in the sandbox and returns its stdout. @throws if the script fails */
   inside(script: ReturnType<typeof sh>): Promise<string>;

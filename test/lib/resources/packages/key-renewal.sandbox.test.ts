@@ -11,7 +11,7 @@ import { kubePackages } from '../../../../roles/kube-packages/index.ts';
 import { usableRepository } from '../../../../roles/preflight/repository.ts';
 import { dateIn, expiringKey } from '../../../support/expiring-key.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
-import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, noPriorChanges, probeOn, sessionOn } from '../../../support/resource-harness.ts';
 import { stopGpgAgent } from '../../../support/signing.ts';
 
@@ -56,7 +56,7 @@ async function hostWith(manager: 'apt' | 'dnf', key: string): Promise<PackageSan
   const box = await packageSandbox();
   await box.inside(
     manager === 'apt'
-      ? sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/* /usr/bin/gpg`
+      ? sh`${emptyDebianHost}; rm -f /usr/bin/gpg`
       : sh`: >/var/lib/dpkg/status; rm -rf /etc/yum.repos.d /var/cache/dnf /usr/bin/gpg-agent; mkdir -p /etc/yum.repos.d /etc/dnf; echo '[main]' >/etc/dnf/dnf.conf`,
   );
   await publish(keys.expiring);

@@ -6,7 +6,7 @@ import { pkg } from '../../../../lib/resources/packages/package.ts';
 import { pkgAbsent } from '../../../../lib/resources/packages/package-absent.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { debRepository } from '../../../support/package-fixtures.ts';
-import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, probeOn, shells } from '../../../support/resource-harness.ts';
 
 // Runs the real apt and dpkg in an overlay, with a repository of generated packages.
@@ -30,7 +30,7 @@ afterAll(() => rm(dir, { recursive: true }));
 async function host(): Promise<PackageSandbox> {
   const box = await packageSandbox();
   await box.inside(sh`
-rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
+${emptyDebianHost}
 echo ${`deb [trusted=yes] file:${repo} ./`} >/etc/apt/sources.list`);
   return box;
 }

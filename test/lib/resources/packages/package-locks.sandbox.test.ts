@@ -30,6 +30,9 @@ const lockedFor = (seconds: number, file: string, { wrap = [] }: RunEnvironment)
 
 const frontend = '/var/lib/dpkg/lock-frontend';
 
+/** Each start of apt would take a second to read the package lists of this machine. */
+const removeLists = sh`rm -rf /var/lib/apt/lists/*`;
+
 describe('package manager locks', { timeout: 120_000 }, () => {
   const commands: Readonly<Record<string, readonly (readonly [string, Script])[]>> = {
     apt: [
@@ -63,12 +66,14 @@ describe('package manager locks', { timeout: 120_000 }, () => {
 
   test("pkg converges once apt's lock is released", async () => {
     const box = await packageSandbox();
+    await box.inside(removeLists);
     const resource = pkg('bash', { hold: true });
     expect(await converge('dash', resource, lockedFor(5, frontend, box))).toHaveLength(1);
   });
 
   test('waiting for apt times out and names the lock holder', async () => {
     const box = await packageSandbox();
+    await box.inside(removeLists);
     // A stub for sleep makes the ten minutes pass immediately.
     await box.inside(sh`rm /usr/bin/sleep; printf '#!/bin/sh\n' >/usr/bin/sleep; chmod 755 /usr/bin/sleep`);
     const held = converge('dash', pkg('bash', { hold: true }), lockedFor(60, frontend, box));

@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import { type AnyResource, command, pkg, sh } from '../../../../lib/index.ts';
 import { debRepository } from '../../../support/package-fixtures.ts';
-import { packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, packageSandbox } from '../../../support/package-sandbox.ts';
 import { tempDir } from '../../../support/resource-harness.ts';
 import { ensureCounting, openSession } from '../batched-host.ts';
 
@@ -15,7 +15,7 @@ test('a batch of marks gives the events and the marks of single applies', { time
     names.map((name) => ({ name, version: '1-1', provides: [`${name}-virtual`] })),
   );
   const box = await packageSandbox();
-  await box.inside(sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /var/lib/apt/lists/*
+  await box.inside(sh`${emptyDebianHost}
 echo ${`deb [trusted=yes] file:${repo} ./`} >/etc/apt/sources.list
 apt-get update && apt-get -y install ${names}`);
   const session = await openSession(box);

@@ -9,7 +9,7 @@ import { packageRepoAbsent } from '../../../../lib/resources/packages/repo-absen
 import { listPrefix } from '../../../../lib/resources/packages/repo-definition.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
-import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 import { createSigner, type Signer, stopGpgAgent } from '../../../support/signing.ts';
 
@@ -40,7 +40,7 @@ const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).dig
 
 async function debianHost(): Promise<PackageSandbox> {
   const box = await packageSandbox();
-  await box.inside(sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /etc/apt/keyrings /var/lib/apt/lists/*`);
+  await box.inside(sh`${emptyDebianHost}; rm -rf /etc/apt/keyrings`);
   return box;
 }
 

@@ -3,7 +3,7 @@ import type { KonvergeError } from '../../../../lib/core/errors.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
 import { aptConflictsScript } from '../../../../lib/resources/packages/repo-conflicts.ts';
 import { type Script, sh } from '../../../../lib/script/sh.ts';
-import { type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, type PackageSandbox, packageSandbox } from '../../../support/package-sandbox.ts';
 import { probeOn } from '../../../support/resource-harness.ts';
 
 // The real apt parses the source lists. Nothing is downloaded.
@@ -59,7 +59,8 @@ test('apt: refuses a conflicting definition and names its file', { timeout: 120_
 
 test('apt: ignores /etc/apt/sources.list if it is replaced at the same time', async () => {
   const box = await packageSandbox();
-  await box.inside(sh`printf '%s\n' ${`deb [signed-by=/k.gpg] ${uri} /`} >/etc/apt/sources.list`);
+  await box.inside(sh`${emptyDebianHost}
+printf '%s\n' ${`deb [signed-by=/k.gpg] ${uri} /`} >/etc/apt/sources.list`);
   const path = `${dir}/ours.list`;
   const list = { path, text: `deb [signed-by=/other.gpg] ${uri} /\n`, uris: [uri] };
   expect(await box.inside(aptConflictsScript(list))).toContain('/etc/apt/sources.list');

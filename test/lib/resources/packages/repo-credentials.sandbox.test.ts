@@ -8,7 +8,7 @@ import { defineFetchUrl } from '../../../../lib/resources/fetch-url.ts';
 import { packageRepo } from '../../../../lib/resources/packages/package-repo.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { debRepository } from '../../../support/package-fixtures.ts';
-import { packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, runOn, tempDir } from '../../../support/resource-harness.ts';
 import { createSigner, stopGpgAgent } from '../../../support/signing.ts';
 
@@ -63,6 +63,7 @@ it('an apt repository with a password converges, and only root can read its defi
   writeFileSync(join(deb, 'key'), signer.armored);
   const { url, exposed } = await servePrivately(deb);
   const box = await packageSandbox();
+  await box.inside(emptyDebianHost);
   const repo = packageRepo('private', { deb: { uri: `${url}/`, suite: '/', key: { url: `${url}/key` } } });
   const path = '/etc/apt/sources.list.d/private.sources';
   await converge('dash', repo, box);

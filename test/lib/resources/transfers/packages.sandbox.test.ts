@@ -16,7 +16,7 @@ import {
   transientFaults,
 } from '../../../support/flaky-server.ts';
 import { debRepository, rpmRepository } from '../../../support/package-fixtures.ts';
-import { packageSandbox } from '../../../support/package-sandbox.ts';
+import { emptyDebianHost, packageSandbox } from '../../../support/package-sandbox.ts';
 import { converge, runOn } from '../../../support/resource-harness.ts';
 import { createSigner, stopGpgAgent } from '../../../support/signing.ts';
 
@@ -42,7 +42,7 @@ afterAll(() => rm(dir, { recursive: true }));
 async function setUp(plan: FaultPlan) {
   const { url, requests } = await serveFlaky(dir, plan);
   const box = await packageSandbox();
-  await box.inside(sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/* /var/lib/apt/lists/*
+  await box.inside(sh`${emptyDebianHost}; rm -rf /etc/apt/apt.conf.d/*
 printf '#!/bin/sh\n%s\n' ${shortSleep} >/usr/sbin/sleep && chmod 755 /usr/sbin/sleep`);
   const key = { url: `${url}/key` };
   const options = { deb: { uri: `${url}/deb/`, suite: '/', key }, rpm: { baseurl: `${url}/rpm`, key } };

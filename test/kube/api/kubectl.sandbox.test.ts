@@ -24,10 +24,12 @@ const discovery = new Map<string, object>([
   ['/apis/x.org/v1?pretty=false', { resources: [{ name: 'pools' }, { name: 'peers' }] }],
 ]);
 
+const newKey = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes'];
+
 /** Returns a certificate signed by the test CA and its key in one file, as the kubelet stores them. */
 function certificate(name: string): string {
   const openssl = (...args: readonly string[]) => execFileSync('openssl', args, { cwd: dir, stdio: 'ignore' });
-  openssl('req', '-newkey', 'rsa:2048', '-nodes', '-subj', `/CN=${name}`, '-keyout', 'key', '-out', 'request');
+  openssl('req', ...newKey, '-subj', `/CN=${name}`, '-keyout', 'key', '-out', 'request');
   writeFileSync(pathTo('san'), 'subjectAltName=IP:127.0.0.1');
   openssl(
     'x509',
@@ -48,19 +50,7 @@ function certificate(name: string): string {
 }
 
 beforeAll(async () => {
-  const caArgs = [
-    'req',
-    '-x509',
-    '-newkey',
-    'rsa:2048',
-    '-nodes',
-    '-subj',
-    '/CN=kubernetes',
-    '-keyout',
-    'ca.key',
-    '-out',
-    'ca',
-  ];
+  const caArgs = ['req', '-x509', ...newKey, '-subj', '/CN=kubernetes', '-keyout', 'ca.key', '-out', 'ca'];
   execFileSync('openssl', caArgs, { cwd: dir, stdio: 'ignore' });
   const pem = certificate('kube-apiserver');
   writeFileSync(pathTo('kubelet.pem'), certificate('system:node:mn01'));

@@ -19,6 +19,14 @@ async function applyTwice(box: Sandbox, vars: Vars): Promise<readonly string[]> 
   return changed;
 }
 
+/** Hides the machine's hooks, such as Java's, and all but one of its CAs, each of which costs an update four processes. */
+async function trustStoreSandbox(): Promise<Sandbox> {
+  const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
+  const list = '/etc/ca-certificates.conf';
+  await box.put(list, `${/^[^#!\n].*/m.exec(readFileSync(list, 'utf8'))?.[0]}\n`);
+  return box;
+}
+
 async function listen(server: ReturnType<typeof createServer>): Promise<number> {
   await new Promise<void>((ready) => server.listen(0, '127.0.0.1', ready));
   onTestFinished(() => void server.close());
@@ -66,8 +74,7 @@ it('the host trusts an additional CA only while the vars include it', async () =
   const read = (file: string) => readFileSync(join(folder, file), 'utf8');
   const mirror = createTlsServer({ key: read('key'), cert: read('crt') }, (_, response) => void response.end('here'));
   const url = `https://127.0.0.1:${await listen(mirror)}/`;
-  // Hide the test machine's own hooks, such as Java's, which are slow and irrelevant.
-  const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
+  const box = await trustStoreSandbox();
   const download = async () => (await runOn('dash', sh`curl -s -m 5 ${url}`, box.environment)).stdout.toString();
   expect(await download()).toBe('');
   await applyTwice(box, { trustedCAs: read('ca.crt') });
@@ -77,7 +84,7 @@ it('the host trusts an additional CA only while the vars include it', async () =
 });
 
 it('does not rebuild the trust store of an image with uniform timestamps until the CA directory changes', async () => {
-  const box = await sandbox({ layers: ['/root', '/usr/local'], folders: ['/etc/ca-certificates/update.d'] });
+  const box = await trustStoreSandbox();
   const folder = '/usr/local/share/ca-certificates';
   await runOn('dash', sh`touch -d @1700000000 ${folder} /etc/ssl/certs/ca-certificates.crt`, box.environment);
   expect(await applyTwice(box, {})).toEqual([]);

@@ -6,7 +6,7 @@ import { findPkiFaults } from '../../../kube/certificates/comparison.ts';
 import type { PkiLayout } from '../../../kube/certificates/pki.ts';
 import { getLeafRepair, getSharedRepair } from '../../../kube/certificates/pki-repairs.ts';
 import { rotationMarker } from '../../../kube/paths.ts';
-import { memoizeWeakly } from '../../../lib/internal.ts';
+import { memoize } from '../../../lib/internal.ts';
 import { issueCa } from '../../support/company-ca.ts';
 import {
   createCluster,
@@ -29,7 +29,7 @@ const pick = (files: PkiFiles, pattern: RegExp) =>
 const without = (pattern: RegExp) =>
   Object.fromEntries(Object.keys(pick(cp1, pattern)).map((path) => [path, undefined]));
 
-const readOnce = memoizeWeakly((files: PkiFiles) => readPki(files));
+const readOnce = memoize((files: PkiFiles) => readPki(files), JSON.stringify);
 
 /** The nodes are n1 at 10.0.0.1, and so on. Returns each fault with its repair. */
 async function diagnose(trees: readonly PkiFiles[], layout: PkiLayout = 'stacked') {

@@ -107,7 +107,7 @@ async function run(file: string): Promise<Record<string, string[]>> {
   return changes;
 }
 
-test('the examples compile in a project without a cluster', { timeout: 180_000 }, async () => {
+test('the examples compile in a project without a cluster', async () => {
   expect(await typeProblems(folder)).toBe('');
 });
 

@@ -9,7 +9,7 @@ let exported: readonly ExportedValue[];
 
 beforeAll(() => {
   exported = listExportedValues();
-}, 120_000);
+});
 
 const listResources = () => exported.filter(({ isResource }) => isResource);
 
@@ -68,4 +68,4 @@ it('all examples compile, and one with a wrong option does not', async () => {
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const problems = (await typeProblems(folder)).split('\n').filter((line) => /^\S/.test(line));
   expect(problems).toEqual([expect.stringMatching(/^wrong\.ts\(3,.*'user' does not exist/)]);
-}, 120_000);
+});

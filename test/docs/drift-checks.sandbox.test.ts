@@ -1,6 +1,6 @@
 import { chmodSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { shell } from '../package/project.ts';
 import { ageBlock, createTestIdentity } from '../support/age-identities.ts';
 import { withOwnState } from '../support/own-state.ts';
@@ -9,8 +9,6 @@ import { page, repository } from './pages.ts';
 import { program } from './tutorial.ts';
 
 // Runs the page's job against a real sshd, with sudo and an encrypted var. npx is a stub that starts the checkout's CLI.
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const text = page('operations/drift-checks.md');
 const job = /^ssh-agent .*/m.exec(text)?.[0] ?? '';

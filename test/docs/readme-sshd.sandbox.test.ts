@@ -43,4 +43,4 @@ KONVERGE_TYPE_CHECK=0 ${process.execPath} ${join(root, 'dist/program.js')} site 
   expect(output).toMatch(/^exit 2$/m);
   expect(shown).toContain('sshd-setting-ignored');
   expect(joinLines(output)).toContain(joinLines(shown));
-}, 180_000);
+});

@@ -34,12 +34,12 @@ it("the README's role, imported roles and container host compile and are valid",
   expect(await typeProblems(folder)).toBe('');
   const args = ['--import', 'tsx', 'playbooks/site.ts', '--validate', '--tags', 'web,containerd'];
   expect(await runIn(folder, process.execPath, args)).toMatchObject({ code: 0 });
-}, 180_000);
+});
 
 it("--help lists the project's playbooks before the built-in ones", async () => {
   const { stdout } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), '--help']);
   expect(stdout).toMatch(/^Playbooks of this project.*\n {2}site\n\nBuilt-in playbooks\n {2}exec /m);
-}, 180_000);
+});
 
 it('a syntax error names its place, without a stack trace', async () => {
   const path = join(folder, 'playbooks/broken.ts');
@@ -47,7 +47,7 @@ it('a syntax error names its place, without a stack trace', async () => {
   onTestFinished(() => rmSync(path));
   const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'broken']);
   expect({ code, stderr }).toEqual({ code: 1, stderr: `${path}:1:10: syntax error: Unexpected ";"\n` });
-}, 180_000);
+});
 
 it('an invalid package.json is named, without a stack trace', async () => {
   const path = join(folder, 'playbooks/package.json');
@@ -55,7 +55,7 @@ it('an invalid package.json is named, without a stack trace', async () => {
   onTestFinished(() => rmSync(path));
   const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'site', '--validate']);
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(/^\S+ is not valid JSON\nfix: .*\n$/) });
-}, 180_000);
+});
 
 it('a playbook in a CommonJS package names the fix, without a stack trace', async () => {
   const path = join(folder, 'playbooks/package.json');
@@ -63,11 +63,11 @@ it('a playbook in a CommonJS package names the fix, without a stack trace', asyn
   onTestFinished(() => rmSync(path));
   const { code, stderr } = await runIn(folder, process.execPath, [join(root, 'dist/program.js'), 'site', '--validate']);
   expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(/CommonJS.*\nfix: .*\n.*init DIR.*\n$/) });
-}, 180_000);
+});
 
 it('the first run prints no note', async () => {
   const script = join(root, 'docs/examples/first-run/run.sh');
   const { code, stdout, stderr } = await runIn(folder, 'env', ['-u', 'KONVERGE_TYPE_CHECK', script, '--check']);
   expect({ code, stdout }).toEqual({ code: 0, stdout: expect.stringContaining('to be made') });
   expect(stdout + stderr).not.toMatch(/note:|ℹ/);
-}, 180_000);
+});

@@ -43,4 +43,4 @@ it('the documented keygen and encrypt commands store a secret that the inventory
   const loaded = await loadInventory(inventory, { file: join(folder, 'hosts.ts'), env: { HOME: folder } });
   const pass = loaded.hosts[0]?.vars.keepalived.authPass;
   expect(isSecret<string>(pass) && reveal(pass)).toBe('s3same');
-}, 60_000);
+});

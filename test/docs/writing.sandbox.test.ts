@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { z } from 'zod';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { type Role, secret } from '../../lib/index.ts';
@@ -9,9 +9,6 @@ import { converge, shells } from '../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';
 import { sandbox } from '../support/sandbox.ts';
 import { consoleOf, filesOf, page, repository, runIn, typeProblems } from './pages.ts';
-
-// Each script sets up its sandbox mounts, which takes seconds on a busy machine.
-vi.setConfig({ testTimeout: 60_000 });
 
 // Runs the examples in docs/extending as one user project.
 
@@ -71,7 +68,7 @@ it('the examples compile, and a wrong group, var or type does not', async () => 
     expect.stringMatching(/^wrong\.ts\(8,.*'day' does not exist/),
     expect.stringMatching(/^wrong\.ts\(9,.*'number' is not assignable to type 'string'/),
   ]);
-}, 120_000);
+});
 
 const toNodeArguments = (command: string): readonly string[] => {
   expect(command).toMatch(/^npx (konverge|tsx) /);
@@ -89,7 +86,7 @@ describe('the example playbook', () => {
       stdout: example?.prints,
       stderr: `inventory: ${folder}/hosts.ts\n`,
     });
-  }, 60_000);
+  });
 
   it('passes the documented role tests', async () => {
     const [, example] = consoleOf(roleGuide);
@@ -99,13 +96,13 @@ describe('the example playbook', () => {
       stdout: example?.prints.trimEnd(),
       stderr: '',
     });
-  }, 60_000);
+  });
 
   it('exits with 3 for vars that the role refuses', async () => {
     const args = ['--import', 'tsx', 'playbooks/logs.ts', '-e', 'journal.maxUse=0M'];
     const result = await runIn(folder, 'node', args);
     expect(result).toMatchObject({ code: 3, stderr: expect.stringContaining('a maxUse of 0') });
-  }, 60_000);
+  });
 });
 
 describe('the journald role', () => {

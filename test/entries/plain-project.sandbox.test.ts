@@ -30,7 +30,7 @@ test('--help describes what the project can use, and only names the rest', async
   const [before, after] = stdout.split('for a Kubernetes cluster');
   expect(before.match(/(?<=^ {2})[\w-]+/gm)).toEqual(['deploy', 'exec', 'facts', 'init', 'scaffold-role', 'secrets']);
   expect(after).toMatch(/^ {2}adopt, backup, [^]* patch,[^]* verify$/m);
-}, 60_000);
+});
 
 test("--help describes every playbook in a cluster's project", async () => {
   const { stdout } = await runIn(join(root, 'starter/cluster'), process.execPath, [
@@ -38,7 +38,7 @@ test("--help describes every playbook in a cluster's project", async () => {
     '--help',
   ]);
   expect(stdout).toMatch(/^Built-in playbooks\n {2}adopt +Take over/m);
-}, 60_000);
+});
 
 test.each([
   ['patch --validate', 'pkgUpgrade()'],
@@ -83,7 +83,7 @@ test('a wrong import in hosts.ts gives the same fix', async () => {
   onTestFinished(() => writeFileSync(join(folder, 'hosts.ts'), inventory));
   const { code, stderr } = await konverge('site', '--list-hosts');
   expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining("import it from 'konverge/cluster'") });
-}, 60_000);
+});
 
 test('konverge compiles an inventory with an enum, and plain node says how to start it', async () => {
   const site = `import { main, play, playbook, tasks } from 'konverge';
@@ -98,4 +98,4 @@ await main(import.meta, playbook('deploy', ({ all }) => [play('Test', all, [task
     code: 3,
     stderr: expect.stringContaining('start the playbook with npx konverge'),
   });
-}, 60_000);
+});

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest';
+import { describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { plannedContent, planRole, resourceTitles } from '../../entries/testing.ts';
 import { runcPath } from '../../kube/paths.ts';
@@ -14,9 +14,6 @@ import { runOn } from '../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../support/role-machine.ts';
 import { verifyUnits } from '../support/systemd-analyze.ts';
 import { parseToml } from '../support/toml.ts';
-
-// Each script remounts its sandbox, which takes seconds on a busy machine.
-vi.setConfig({ testTimeout: 60_000 });
 
 // These tests download and install stub archives that have the layout of the upstream releases.
 

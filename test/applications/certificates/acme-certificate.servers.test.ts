@@ -41,7 +41,7 @@ test("nginx serves a first certificate, one with an added name, and one that cer
   await host.run(acmeCertificateAbsent('shop'));
   expect(await host.sh(sh`find /etc/letsencrypt /etc/ssl/acme -name '*shop*'`)).toBe('');
   expect(JSON.stringify((await host.run([])).undeclared)).not.toContain('acmeCertificate');
-}, 240_000);
+});
 
 test('a reload that has failed after a renewal stays pending, and a wrong webroot fails although the CA would not test it', async () => {
   const host = await acmeHost({ reusesValidations: true });
@@ -70,4 +70,4 @@ test('a reload that has failed after a renewal stays pending, and a wrong webroo
   await host.run(moved);
   expect(await host.get(renewalFile)).toContain('webroot_path = /var/lib/other,');
   expect([(await host.run(moved)).changes, await host.countIssued()]).toEqual([[], 2]);
-}, 240_000);
+});

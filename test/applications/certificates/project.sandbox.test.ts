@@ -49,4 +49,4 @@ konverge site --check --exit-code >&2`);
   const { ca } = parse(readFileSync(join(folder, 'group_vars/all.yaml'), 'utf8'), { logLevel: 'error' });
   await host.put('/etc/trusted.crt', ca.certificate);
   expect(await host.sh(sh`openssl verify -x509_strict -CAfile /etc/trusted.crt /etc/tls/shop.crt`)).toContain('OK');
-}, 240_000);
+});

@@ -41,7 +41,7 @@ test('on the second of two clusters, generated declarations hold for real logins
   const others =
     'SELECT datname FROM pg_database WHERE oid >= 16384 UNION SELECT rolname FROM pg_roles WHERE oid >= 16384';
   expect(await inMain(others)).toBe('shop');
-}, 240_000);
+});
 
 test('settings are in force, or the host fails', async () => {
   const server = await startCluster();
@@ -91,7 +91,7 @@ test('settings are in force, or the host fails', async () => {
   const faults = await failure(server.deploy({ settings: { listen_addresses: 'localhost,192.0.2.77' } }));
   expect(faults).toMatch(/^listen_addresses: the server does not listen at 192.0.2.77 \[postgres-setting-ignored\]$/m);
   expect(faults).not.toMatch('localhost');
-}, 240_000);
+});
 
 test('rules decide who logs in, or the host fails', async () => {
   const server = await startCluster();
@@ -132,4 +132,4 @@ test('rules decide who logs in, or the host fails', async () => {
     'an access rule names monitor, who may not connect to old',
     expect.stringMatching(/^the rule for shop on shop from 192.0.2.11 admits nobody, because .* only at .*127.0.0.1/),
   ]);
-}, 240_000);
+});

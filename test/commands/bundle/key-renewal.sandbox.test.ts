@@ -29,7 +29,7 @@ beforeAll(async () => {
   const deb = await debRepository(upstream, [{ name: 'one', version: '1.0-1' }]);
   signer.clearSign(join(deb, 'Release'), join(deb, 'InRelease'));
   await stopGpgAgent(home);
-}, 60_000);
+});
 afterAll(() => rmSync(upstream, { recursive: true }));
 
 /** Creates a bundle for two architectures from two sources that serve these keys. Returns its warnings. */
@@ -58,7 +58,7 @@ async function bundle(folder: string, first: string, second = first, fallback = 
 
 const readBundledKey = (folder: string) => readFileSync(join(folder, 'key.asc'), 'utf8');
 
-test('an expiring key is reported, and renewed by the same fingerprint only', { timeout: 120_000 }, async () => {
+test('an expiring key is reported, and renewed by the same fingerprint only', async () => {
   const folder = await tempDir();
   expect(await bundle(folder, keys.expiring)).toContain(`expires on ${dateIn(3)}, and no source has an extended copy`);
   await expect(bundle(folder, keys.other)).rejects.toThrow('has another fingerprint');
@@ -70,7 +70,7 @@ test('an expiring key is reported, and renewed by the same fingerprint only', { 
   expect(readBundledKey(folder)).toBe(keys.extended);
 });
 
-test('an expired key fails the bundle until it is extended', { timeout: 120_000 }, async () => {
+test('an expired key fails the bundle until it is extended', async () => {
   const folder = await tempDir();
   await expect(bundle(folder, keys.expired)).rejects.toMatchObject({
     message: 'the key of a repository has expired, and no source has an extended copy',
@@ -80,7 +80,7 @@ test('an expired key fails the bundle until it is extended', { timeout: 120_000 
   expect(readBundledKey(folder)).toBe(keys.extended);
 });
 
-test('an expired key is renewed from the repository of a later version', { timeout: 120_000 }, async () => {
+test('an expired key is renewed from the repository of a later version', async () => {
   const folder = await tempDir();
   expect(await bundle(folder, keys.expired, keys.expired, keys.extended)).toMatch(/^.*renewed from \S+later\.asc.*$/);
   expect(readBundledKey(folder)).toBe(keys.extended);

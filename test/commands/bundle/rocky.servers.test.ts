@@ -21,7 +21,7 @@ import { baseOs, kubernetes, rockyWithKey } from './rocky-system.ts';
 let mirror: RockyMirror;
 beforeAll(async () => {
   mirror = await createRockyMirror();
-}, 60_000);
+});
 
 const declareResources = (url: string) => [
   packageRepo('kubernetes', {

@@ -8,8 +8,6 @@ import { callCommand, createLoopbackInventory } from '../../support/loopback.ts'
 import { spawnInTerminal, type Terminal } from '../../support/pseudo-terminal.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
 
-vi.setConfig({ testTimeout: 60_000 });
-
 let sshd: Sshd;
 let inventory: ReturnType<typeof createLoopbackInventory>;
 let locked: string;

@@ -1,9 +1,7 @@
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { execCommand } from '../../../commands/exec/command.ts';
 import { callCommand, createLoopbackInventory, execPlaybook, spawnPlaybook } from '../../support/loopback.ts';
 import { freePort, isRunning, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let first: Sshd;
 let second: Sshd;

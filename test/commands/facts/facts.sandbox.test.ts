@@ -6,12 +6,10 @@ proves:
 */
 
 import { hostname } from 'node:os';
-import { afterAll, beforeAll, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { factsCommand } from '../../../commands/facts/command.ts';
 import { callCommand, createLoopbackInventory, execPlaybook } from '../../support/loopback.ts';
 import { freePort, prepareMachine, type Sshd, startSshd } from '../../support/sshd.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 let sshd: Sshd;
 let inventory: ReturnType<typeof createLoopbackInventory>;

@@ -38,7 +38,7 @@ it('generates an inventory that site accepts', async () => {
     'site.ts',
   );
   expect(listed).toMatchObject({ code: 0, stdout: 'cp1\ncp2\nw1\nw2\ndb1\ndb2\ndb3\n' });
-}, 60_000);
+});
 
 it('writes the values of a chart as Helm read them, in a form that site accepts', async () => {
   const source = createInventoryFolder({
@@ -89,7 +89,7 @@ it('reports problems in the generated inventory, and keeps the files for editing
   expect(code).toBe(3);
   expect(stderr).toMatch(/was written, but is not valid yet[^]*cluster\.podSubnet/);
   expect(readOutput('invalid', 'group_vars/all.yaml')).toContain('podSubnet: 10.30.0.0/16');
-}, 60_000);
+});
 
 it('converts an inventory with Cilium and without a load balancer', async () => {
   const { code, stderr } = await runImport('test/fixtures/kubespray-cilium', '--into', join(folder, 'cilium'));
@@ -103,7 +103,7 @@ it('converts an inventory with Cilium and without a load balancer', async () => 
   );
   expect(listed).toMatchObject({ code: 0, stdout: 'n1\nn2\n' });
   expect(readOutput('cilium', 'hosts.ts')).toContain("jump: 'jump@198.51.100.7'");
-}, 60_000);
+});
 
 it('writes nothing without --into, and never writes passwords', async () => {
   const { code, stdout } = await runImport('test/fixtures/kubespray/inventory.ini');

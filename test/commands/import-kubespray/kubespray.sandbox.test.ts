@@ -71,7 +71,7 @@ it('--inventory lists hosts in group order, with notes on everything that is ign
     `${file}:7:1  ignored hosts that are in none of controlPlane, workers, etcd: bastion`,
     `${file}:37:1  ansible_ssh_common_args: ignored options that are not needed: -o ControlPersist=60s`,
   ]);
-}, 60_000);
+});
 
 it.each([
   ['node1', '192.0.2.11', '203.0.113.11', '22 +# default', '"sudo" +# inventory$'],
@@ -105,7 +105,7 @@ it('applies vars that are in the schema, and lets -e override them', async () =>
   expect(stdout).toMatch(/^timezone: "Europe\/Berlin" +# .*all\.yml:8:1$/m);
   expect(stdout).toMatch(/^sysctl\.vm\.max_map_count: 1 +# -e /m);
   expect(stdout).toMatch(/^cluster\.endpoint\.port: 8443 +# group_vars\/all\.yaml:/m);
-}, 60_000);
+});
 
 it.each([
   ['a window title', '\u001b]0;owned\u0007'],
@@ -156,7 +156,7 @@ export const inventory = { vars: groupVars('.', clusterVars) };\n`,
     'calico.variant=plain',
   );
   expect({ code, stdout, stderr }).toEqual({ code: 0, stdout: 'm1\nn1\n', stderr: '' });
-}, 60_000);
+});
 
 it('reaches a host with ansible_connection=local without SSH', async () => {
   const text = '[kube_control_plane]\nhere ip=192.168.10.11 ansible_connection=local\n[kube_node]\n';
@@ -174,4 +174,4 @@ it('reaches a host with ansible_connection=local without SSH', async () => {
   ];
   const { code, stdout } = await callCommand(execCommand(['etcd']), args);
   expect({ code, stdout }).toEqual({ code: 0, stdout: 'here | /\nhere | no ssh\n' });
-}, 60_000);
+});

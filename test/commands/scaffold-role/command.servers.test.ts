@@ -149,4 +149,4 @@ token: "{{ lookup('password', 'tokens/' ~ inventory_hostname) }}"`,
   );
   expect(original['w1 cache']).toEqual([6379, 'https://shop.test:6379']);
   expect(parse(validated.stdout)).toEqual(original);
-}, 120_000);
+});

@@ -8,7 +8,7 @@ import { encryptedBackup, testIdentity } from './fixtures.ts';
 const client = '/etc/kubernetes/etcd-client';
 const files = { caFile: `${client}/ca.crt`, certFile: `${client}/client.crt`, keyFile: `${client}/client.key` };
 
-test('a real etcd serves the data of a backup of c4248c2', { timeout: 240_000 }, async () => {
+test('a real etcd serves the data of a backup of c4248c2', async () => {
   vi.stubEnv('KONVERGE_AGE_IDENTITY', testIdentity());
   const source = await serveEtcdRelease();
   const hosts = await createEtcdHosts(['mn01']);

@@ -9,7 +9,7 @@ import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 let server: ApiServer;
 beforeAll(async () => {
   server = await startApiServer({ labEtcd: true });
-}, 180_000);
+});
 afterAll(() => server.stop());
 
 /** Creates a CRD and waits until it is served, without a request that would start its cache. Returns the list's path. */

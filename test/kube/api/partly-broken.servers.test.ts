@@ -1,4 +1,4 @@
-import { afterAll, beforeAll, expect, onTestFinished, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { checkAdmission } from '../../../kube/api/admission.ts';
 import { explanationProbe } from '../../../kube/api/explain.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../../kube/api/extensions.ts';
@@ -19,15 +19,13 @@ import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 
 // A real API server with kubeadm's authorization, and the real kubectl. No controller runs, so the tests write each status.
 
-vi.setConfig({ testTimeout: 120_000 });
-
 let server: ApiServer;
 beforeAll(async () => {
   server = await startApiServer({
     flags: ['--authorization-mode=Node,RBAC', '--enable-admission-plugins=NodeRestriction'],
   });
   await create('/api/v1/nodes', { metadata: { name: 'node' } });
-}, 240_000);
+});
 afterAll(() => server.stop());
 
 async function read<State>(probe: Probe<State>): Promise<State> {

@@ -24,8 +24,6 @@ import { createFileTree, rebaseScript } from '../../support/stub-commands.ts';
 // Conditions from public reports of failed upgrades, on a real etcd and API server with the real kubectl. The tests write
 // the status of each object in place of kubelets and controllers. Each test has a Node and a namespace of the same name.
 
-vi.setConfig({ testTimeout: 120_000 });
-
 let server: ApiServer;
 beforeAll(async () => {
   server = await startApiServer({ labEtcd: true });
@@ -35,7 +33,7 @@ beforeAll(async () => {
   };
   const status = { replicas: 1, readyReplicas: 1, availableReplicas: 1 };
   await create('/apis/apps/v1/namespaces/kube-system/deployments', { metadata: { name: 'coredns' }, spec }, status);
-}, 240_000);
+});
 afterAll(() => server.stop());
 
 const containers = [{ name: 'a', image: 'a' }];

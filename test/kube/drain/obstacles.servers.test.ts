@@ -49,7 +49,7 @@ const cases: Readonly<Record<string, Case>> = {
 const ownedBy = (kind: string | undefined, name: string, controller = true) =>
   kind ? [{ apiVersion: 'apps/v1', kind, name, uid: name, controller }] : [];
 
-test('a pod without a controller is a problem, and a budget gives a note', { timeout: 240_000 }, async () => {
+test('a pod without a controller is a problem, and a budget gives a note', async () => {
   const server = await startApiServer();
   onTestFinished(() => server.stop());
   type ApiObject = { metadata: { name: string; labels?: object; ownerReferences?: object[] }; spec?: object };

@@ -25,7 +25,7 @@ touch ${folder}/unit`,
   return { path: [folder] };
 }
 
-test('a connection survives a reload, and is still closed when its API server fails', { timeout: 60_000 }, async () => {
+test('a connection survives a reload, and is still closed when its API server fails', async () => {
   const folder = await tempDir();
   const socket = join(folder, 'admin.sock');
   const certificate = await selfSigned(folder);

@@ -42,7 +42,7 @@ const pods = {
 let server: ApiServer;
 beforeAll(async () => {
   server = await startApiServer({ flags: ['--authorization-mode=RBAC', '--enable-bootstrap-token-auth'] });
-}, 180_000);
+});
 afterAll(() => server.stop());
 
 const api = () => ({ address: '127.0.0.1', port: server.port });
@@ -100,7 +100,7 @@ done`,
   return { box, writer, run, read, init, storeCluster, readDesired };
 }
 
-describe('the settings of the control-plane pods', { timeout: 180_000 }, () => {
+describe('the settings of the control-plane pods', () => {
   it("are merged over kubeadm's resources, which konverge knows", async () => {
     const node = await createNode();
     await node.storeCluster();
@@ -155,7 +155,7 @@ describe('the settings of the control-plane pods', { timeout: 180_000 }, () => {
   });
 });
 
-describe('a cluster without anonymous discovery', { timeout: 180_000 }, () => {
+describe('a cluster without anonymous discovery', () => {
   it('takes a control-plane node, which gets the settings of its pods', async () => {
     const [via, node] = [await createNode(), await createNode({ isJoined: false })];
     await via.storeCluster();

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { bundleCommand, bundleFlags, bundleHelp } from '../../../commands/bundle/command.ts';
 import { execCommand, execFlags, execHelp } from '../../../commands/exec/command.ts';
 import { factsCommand, factsHelp } from '../../../commands/facts/command.ts';
@@ -21,8 +21,6 @@ import { type RejectingServer, startRejectingServer } from '../../support/reject
 import { flagCases } from './flag-cases.ts';
 
 // Compares docs/reference/cli.md with the parsers, and runs an example and a mistake for every flag.
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const page = textOf('docs/reference/cli.md');
 

@@ -146,7 +146,7 @@ describe('with a real sshd', () => {
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('Horse');
     expect(readFileSync(join(hostDir, 'plain'), 'utf8')).toBe('pppppppp');
-  }, 60_000);
+  });
 
   it('a wrong key passphrase is prompted for again, without echo', async () => {
     const { folder, host: hostDir, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
@@ -158,7 +158,7 @@ describe('with a real sshd', () => {
     expect([await terminal.ended, terminal.screen()]).toEqual([0, expect.stringContaining('1 host')]);
     expect(terminal.screen()).not.toContain('sesam');
     expect(existsSync(join(hostDir, 'login'))).toBe(true);
-  }, 60_000);
+  });
 
   it('without a terminal, -k exits 3 and an encrypted key exits 4', async () => {
     const { folder, command } = projectFor('root', { identity: join(sshd.folder, 'locked') });
@@ -177,7 +177,7 @@ describe('with a real sshd', () => {
       code: 4,
       output: expect.stringContaining('is encrypted'),
     });
-  }, 60_000);
+  });
 
   it('Ctrl-C at the prompt exits before any host is contacted', async () => {
     const { folder, command, host: hostDir } = projectFor(users.asking);
@@ -186,5 +186,5 @@ describe('with a real sshd', () => {
     terminal.type('half\x03');
     expect(await terminal.ended).toBe(130);
     expect(existsSync(join(hostDir, 'plain'))).toBe(false);
-  }, 60_000);
+  });
 });

@@ -7,8 +7,6 @@ import { type Script, sh } from '../../../lib/script/sh.ts';
 import { consoleOf, filesOf, page, repository, runIn } from '../../docs/pages.ts';
 import { podmanMachine, testImage } from '../resources/podman.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 const open = (container: Partial<ContainerSettings> = {}, become: BecomeSettings = { method: 'auto' }) =>
   connect(
     { name: 'web1', address: 'web1', ssh: {}, become, container: { engine: 'podman', name: 'web', ...container } },

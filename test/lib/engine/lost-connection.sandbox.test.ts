@@ -1,13 +1,11 @@
 // test/faults/lost-connection.servers.test.ts cuts each command of every resource.
 
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { connectionLost } from '../../../lib/core/errors.ts';
 import { reportUnknownResult } from '../../../lib/engine/ensure-steps/lost-command.ts';
 import { acceptNotes, command, onChange, output, secret, sh } from '../../../lib/index.ts';
 import { machine } from '../resources/machine.ts';
 import { runWithCut, startServer, transports } from './cut-connection.ts';
-
-vi.setConfig({ testTimeout: 60_000 });
 
 const count = sh`echo ran >>/run/runs`;
 const unless = sh`[ -e /run/runs ]`;

@@ -138,7 +138,7 @@ describe('a timer', () => {
     expect(await host.ensure(job)).toEqual([expect.stringMatching(/^job.service: content/)]);
     expect(await host.sh(sh`[ ! -e /run/log ] && systemctl show -p InvocationID job.timer`)).toBe(started);
     expect(await host.sh(sh`! systemctl start job.service && cat /run/log`)).toBe('ran');
-  }, 120_000);
+  });
 
   test("of the manual's example starts the service again after a failed copy", async () => {
     const { code } = examplesOf(page('reference/system-resources.md')).find((each) => each.code.includes('trap'));
@@ -148,7 +148,7 @@ describe('a timer', () => {
     await host.ensure(timer('copy-shop', { onCalendar: '2099-01-01', run }));
     const report = sh`systemctl start shop; ! systemctl start copy-shop; systemctl is-failed copy-shop; systemctl is-active shop`;
     expect(await host.sh(report)).toBe('failed\nactive');
-  }, 120_000);
+  });
 });
 
 test('a commandOnce may appear in two roles, and have another script in a later run', async () => {

@@ -60,7 +60,7 @@ it.each([
   ['the same under an earlier release', failInEarlierRelease],
   ['a killed checkout', killAt('version', 'tw')],
   ['a killed checkout of a submodule', killAt('lib/code', '')],
-])('after %s, it refuses every edit, and finishes without one', { timeout: 120_000 }, async (_, interrupt) => {
+])('after %s, it refuses every edit, and finishes without one', async (_, interrupt) => {
   const host = await withNewRelease();
   await interrupt(host);
   await host.sh(sh`cp -a /srv/app /srv/saved`);

@@ -1,7 +1,7 @@
 // Each place where a user declares a script, with each option. A cell either runs, or has the reason why it cannot.
 
 import { randomUUID } from 'node:crypto';
-import { describe, expect, test, vi } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import {
   command,
   commandOnce,
@@ -17,8 +17,6 @@ import {
 import { runWithCut, startServer } from '../engine/cut-connection.ts';
 import { type Machine, machine } from './machine.ts';
 import { withSystemd } from './systemd.ts';
-
-vi.setConfig({ testTimeout: 180_000 });
 
 const marker = '/run/shared/ran';
 const markRun = (script: Script): Script => sh`touch ${marker}; ${script}`;

@@ -160,7 +160,7 @@ describe('secrets do not leak', () => {
     expect(terminal.screen()).toContain('exit 7');
     expect(findCanaries(Buffer.from(terminal.screen()), allCanaries)).toEqual([]);
     expect((await monitor.stop()).leaks).toEqual([]);
-  }, 60_000);
+  });
 
   it('secrets appear only in the expected files, all with mode 600', () => {
     const withSecrets = listFiles(project.folder).filter(

@@ -1,5 +1,5 @@
 import { join } from 'node:path';
-import { beforeAll, describe, expect, it, vi } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { z } from 'zod';
 import { plannedContent, planRole } from '../../../entries/testing.ts';
 import { defineRole, file } from '../../../lib/index.ts';
@@ -12,9 +12,6 @@ import { serveRelease, shellStub, sources } from '../../support/release-archive.
 import { runOn } from '../../support/resource-harness.ts';
 import { applyRole, createRoleMachine } from '../../support/role-machine.ts';
 import { parseToml } from '../../support/toml.ts';
-
-// Each script remounts its sandbox, which takes seconds on a busy machine.
-vi.setConfig({ testTimeout: 60_000 });
 
 const vars = { version: '1.6.33', source: sources, sandboxImage: 'registry.example/k8s/pause:3.9' };
 const renderConfig = async (overrides: object = {}): Promise<string> =>

@@ -40,7 +40,7 @@ beforeAll(async () => {
   ];
   for (const file of files) await converge('dash', file, firewall.environment);
   await run(sh`firewall-cmd --reload`);
-}, 60_000);
+});
 afterAll(() => firewall.end());
 
 test('allows each source its ports, at runtime and after a reload', async () => {

@@ -81,7 +81,7 @@ describe('the real haproxy', () => {
     expect(await host.get(path)).toBeUndefined();
   });
 
-  test('sends traffic only to ready API servers', { timeout: 30_000 }, async () => {
+  test('sends traffic only to ready API servers', async () => {
     const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];
@@ -105,7 +105,7 @@ describe('the real haproxy', () => {
     expect(await status(livenessPort)).toBe(200);
   });
 
-  test('fails in front of a web server, but not of API servers that are down', { timeout: 30_000 }, async () => {
+  test('fails in front of a web server, but not of API servers that are down', async () => {
     const web = { name: 'web', address: '127.0.0.1', port: await freePort() };
     const [port, livenessPort] = [await freePort(), await freePort()];
     const check = backendsAreApiServers(livenessPort, 1);
@@ -121,7 +121,7 @@ describe('the real haproxy', () => {
     await expect(converge('dash', check)).rejects.toMatchObject({ code: 'TimedOut' });
   });
 
-  test('drains and re-enables a backend', { timeout: 60_000 }, async () => {
+  test('drains and re-enables a backend', async () => {
     const folder = await tempDir();
     const certificate = await selfSigned(folder);
     const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];

@@ -46,7 +46,7 @@ test.each([
   expect(result.said().includes('wn01: command disable haproxy.service')).toBe(expected);
 });
 
-test('clients get a ready API server, or any that answers if none is ready', { timeout: 30_000 }, async () => {
+test('clients get a ready API server, or any that answers if none is ready', async () => {
   const folder = await tempDir();
   const certificate = await selfSigned(folder);
   const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];

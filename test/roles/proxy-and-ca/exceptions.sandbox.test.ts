@@ -67,7 +67,7 @@ echo 127.0.0.1 nexus.corp.test ${Object.values(others)} >/etc/hosts`);
 test.each<['debian' | 'rhel', Script, readonly string[]]>([
   ['debian', sh`apt-get update; :`, ['kubernetes']],
   ['rhel', sh`dnf --releasever 9 makecache; :`, ['kubernetes', 'rocky']],
-])('the package manager of %s obeys proxy.except', { timeout: 90_000 }, async (family, refresh, mirrors) => {
+])('the package manager of %s obeys proxy.except', async (family, refresh, mirrors) => {
   const { box, takeRequests, applyRole } = await createHost(family);
   const { notes } = await applyRole();
   expect(notes).toEqual([others.vendor, others.wildcard].map((name) => expect.stringContaining(name)));
@@ -82,7 +82,7 @@ test.each<['debian' | 'rhel', Script, readonly string[]]>([
 test.each<['debian' | 'rhel', Script]>([
   ['debian', sh`apt-get update`],
   ['rhel', sh`dnf --releasever 9 makecache`],
-])('on %s, an exception with a port gets a note whose advice works', { timeout: 90_000 }, async (family, refresh) => {
+])('on %s, an exception with a port gets a note whose advice works', async (family, refresh) => {
   const [proxy, server, box] = [await serve({}), await serve({}), await packageSandbox()];
   const address = `nexus.test:${new URL(server.url).port}`;
   await box.inside(sh`rm -rf /etc/apt/sources.list /etc/apt/sources.list.d/* /etc/apt/apt.conf.d/* /etc/yum.repos.d/* /usr/local/share/ca-certificates

@@ -4,7 +4,7 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { createWorkspace, runProgram } from '../../../../lib/ansible/steps/program.ts';
 import { tempDir } from '../../../support/resource-harness.ts';
 
-test('an Ansible that misses SIGTERM is killed', { timeout: 30_000 }, async () => {
+test('an Ansible that misses SIGTERM is killed', async () => {
   const folder = await tempDir();
   const stub = `#!/bin/sh\ntrap '' TERM\necho $$ >${folder}/pid\nexec sleep 40\n`;
   writeFileSync(join(folder, 'ansible-playbook'), stub, { mode: 0o755 });

@@ -13,8 +13,6 @@ import { bookOf, createProject, role } from '../../engine/undeclared/project.ts'
 import { type Machine, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 const other = publicKey('other');
 const second = '/home/ada/.ssh/authorized_keys2';
 const fingerprintOf = (key: string) => parsePublicKey(key)?.fingerprint;

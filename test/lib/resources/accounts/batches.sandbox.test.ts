@@ -11,8 +11,6 @@ import { createProject, role } from '../../engine/undeclared/project.ts';
 import { type Machine, machine, machineWithOwnUids } from '../machine.ts';
 import { batchingSession } from './batching-session.ts';
 
-vi.setConfig({ testTimeout: 120_000 });
-
 const { sh, user, group } = k;
 const names = ['al', 'bo', 'cy'];
 const keys = (name: string, options = {}) => k.authorizedKeys(name, [publicKey(name)], options);

@@ -26,7 +26,7 @@ beforeAll(async () => {
   );
   await signer.clearSign(join(repo, 'Release'), join(repo, 'InRelease'));
   await stopGpgAgent(home);
-}, 120_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 const lists = '/etc/apt/sources.list.d';

@@ -8,8 +8,8 @@ test("the host fails if a package's script leaves apt unable to read its sources
     message: expect.stringContaining('Signed-By'),
     details: { fix: expect.stringContaining(`/etc/apt/sources.list.d/ours.list and ${vendorList}`) },
   });
-}, 120_000);
+});
 
 test('a later step may remove the list', async () => {
   await expect(runOnBox(await hostWithVendorPackage(), pkg('editor'), absent(vendorList))).resolves.toBeUndefined();
-}, 120_000);
+});

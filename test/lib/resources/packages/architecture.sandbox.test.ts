@@ -52,10 +52,10 @@ beforeAll(async () => {
   buildDeb('k-local', '1-1', 'all', 'local');
   await indexDeb(join(dir, 'deb'));
   run('createrepo_c', '-q', join(dir, 'rpm'));
-}, 60_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
-describe('with apt', { timeout: 60_000 }, () => {
+describe('with apt', () => {
   async function host() {
     const box = await packageSandbox();
     // apt and dpkg are much faster with a database of one package. dpkg 1.20 denies multiarch support unless it is dpkg.
@@ -129,7 +129,7 @@ dpkg --add-architecture i386`);
   });
 });
 
-test.runIf(process.arch === 'x64')('with dnf, a name can have an architecture', { timeout: 60_000 }, async () => {
+test.runIf(process.arch === 'x64')('with dnf, a name can have an architecture', async () => {
   const box = await packageSandbox();
   await box.inside(sh`
 : >/var/lib/dpkg/status

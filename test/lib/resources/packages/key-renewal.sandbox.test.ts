@@ -39,7 +39,7 @@ beforeAll(async () => {
   ours.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
   await debRepository(join(dir, 'distribution'), [{ name: 'konverge-tool', version: '1' }]);
   await stopGpgAgent(home);
-}, 120_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 const publish = (key: string) => writeFile(join(dir, 'Release.key'), key);
@@ -73,7 +73,7 @@ async function check(box: PackageSandbox, resource = repo()) {
 
 const renewed = { path: 'key', from: `expired on ${dateIn(-2)}`, to: `expires on ${dateIn(700)}` };
 
-describe.each(['apt', 'dnf'] as const)('key renewal with %s', { timeout: 120_000 }, (manager) => {
+describe.each(['apt', 'dnf'] as const)('key renewal with %s', (manager) => {
   const installed = (box: PackageSandbox) => box.inside(sh`cat ${keyPaths[manager]}`);
 
   test('an expired key is refused with the cause until it is extended, and is then renewed once', async () => {
@@ -124,7 +124,7 @@ describe.each(['apt', 'dnf'] as const)('key renewal with %s', { timeout: 120_000
   });
 });
 
-describe.each(['apt', 'dnf'] as const)('the fallback URL with %s', { timeout: 120_000 }, (manager) => {
+describe.each(['apt', 'dnf'] as const)('the fallback URL with %s', (manager) => {
   const publishFallback = (key: string) => writeFile(join(dir, 'newest.key'), key);
   const repository = () => {
     const { deb, rpm } = options();
@@ -177,7 +177,7 @@ describe.each(['apt', 'dnf'] as const)('the fallback URL with %s', { timeout: 12
   );
 });
 
-describe('apt', { timeout: 120_000 }, () => {
+describe('apt', () => {
   test('an expired key does not stop packages of other repositories from being installed first', async () => {
     const box = await hostWith('apt', keys.expired);
     await box.inside(sh`
@@ -251,7 +251,7 @@ END`);
   });
 });
 
-describe('rpm', { timeout: 120_000 }, () => {
+describe('rpm', () => {
   const importedExpiry = async (box: PackageSandbox) => {
     const listing = await box.inside(sh`rpm -q gpg-pubkey --qf '%{DESCRIPTION}\n' | gpg --show-keys`);
     return [...listing.matchAll(/expire[sd]: ([\d-]+)/g)].map(([, date]) => date);

@@ -34,7 +34,7 @@ beforeAll(async () => {
   binary = ed.binary();
   files = { ...generated, twoKeys: generated.valid + generated.expired, crlf, armoredHere: toArmored(binary) };
   await stopGpgAgent(home);
-}, 60_000);
+});
 afterAll(() => rm(home, { recursive: true }));
 
 const due = ['expired', 'in29Days', 'expiringSubkey', 'newSubkey', 'twoKeys', 'crlf', 'armoredHere'];
@@ -50,7 +50,7 @@ test('fingerprints and expiry dates match those from gpg', () => {
     );
   }
   expect(readKeys(binary)).toEqual(read('newSubkey'));
-}, 60_000);
+});
 
 test.each(shells)(
   'a host downloads exactly the keys that are due for renewal, under %s',

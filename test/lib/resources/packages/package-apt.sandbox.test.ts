@@ -23,7 +23,7 @@ beforeAll(async () => {
     { name: 'k-app', version: '1-1', head: ['Recommends: k-extra'] },
     { name: 'k-extra', version: '1-1' },
   ]);
-}, 60_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 /** Creates a Debian host that has only the test repository and no package lists. */
@@ -39,7 +39,7 @@ const takeSystemctlLog = (box: PackageSandbox): Promise<string> =>
   box.inside(sh`cat /var/systemctl.log; : >/var/systemctl.log`);
 const pair = ['kubeadm', 'kubelet'];
 
-describe('pkg on a host with apt', { timeout: 60_000 }, () => {
+describe('pkg on a host with apt', () => {
   test('installs and holds a version without starting services, and an upgrade restarts running ones', async () => {
     const box = await host();
     expect(await converge('dash', pkg(pair, { version: '1.29.5', hold: true }), box)).toEqual([
@@ -109,7 +109,7 @@ cp ${repo}/kubelet_1.29.6-* /opt/repo/ && apt-ftparchive packages . >Packages`);
   });
 });
 
-test('pkgAbsent removes a package and keeps its configuration', { timeout: 60_000 }, async () => {
+test('pkgAbsent removes a package and keeps its configuration', async () => {
   const box = await host();
   await converge('dash', pkg('kubelet', { hold: true }), box);
 
@@ -119,7 +119,7 @@ test('pkgAbsent removes a package and keeps its configuration', { timeout: 60_00
   expect(await converge('dash', pkgAbsent('kubelet'), box)).toEqual([]);
 });
 
-test.each([false, true])('pkg with recommends: %s', { timeout: 60_000 }, async (recommends) => {
+test.each([false, true])('pkg with recommends: %s', async (recommends) => {
   const box = await host();
   await converge('dash', pkg('k-app', { recommends }), box);
   expect(await converge('dash', pkg('k-extra'), box)).toMatchObject([

@@ -24,7 +24,7 @@ beforeAll(async () => {
     { name: 'k-app', version: '1-1', head: ['Recommends: k-extra'] },
     { name: 'k-extra', version: '1-1' },
   ]);
-}, 60_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 /** Creates a host that has only the test repository and an empty dpkg database, like RHEL with dpkg from EPEL. */
@@ -56,7 +56,7 @@ sys.exit(done.returncode)
 
 const pair = ['kubeadm', 'kubelet'];
 
-describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
+describe('pkg on a host with dnf', () => {
   test('installs and holds a version, and upgrades despite the hold', async () => {
     const box = await host();
     expect(await converge('dash', pkg(pair, { version: '1.29.5', hold: true }), box)).toEqual([
@@ -145,7 +145,7 @@ describe('pkg on a host with dnf', { timeout: 60_000 }, () => {
   });
 });
 
-test.each([false, true])('pkg with recommends: %s', { timeout: 60_000 }, async (recommends) => {
+test.each([false, true])('pkg with recommends: %s', async (recommends) => {
   const box = await host();
   await converge('dash', pkg('k-app', { recommends }), box);
   expect(await converge('dash', pkg('k-extra'), box)).toMatchObject([

@@ -33,7 +33,7 @@ const frontend = '/var/lib/dpkg/lock-frontend';
 /** Each start of apt would take a second to read the package lists of this machine. */
 const removeLists = sh`rm -rf /var/lib/apt/lists/*`;
 
-describe('package manager locks', { timeout: 120_000 }, () => {
+describe('package manager locks', () => {
   const commands: Readonly<Record<string, readonly (readonly [string, Script])[]>> = {
     apt: [
       [frontend, sh`tool 'apt-mark hold' apt-mark hold bash || fail`],

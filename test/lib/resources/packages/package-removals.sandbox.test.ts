@@ -52,7 +52,7 @@ beforeAll(async () => {
       provides: ['installonlypkg(kernel)'],
     })),
   ]);
-}, 120_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 async function host(manager: keyof typeof repos, ...installed: readonly string[]): Promise<PackageSandbox> {
@@ -94,7 +94,7 @@ const losesWall = 'Refused: installing rival removes wall, which role base decla
 const alsoRemoves = (action: string, name: string): string =>
   `[package-removed] ${action} also removes ${name}; if that is intended, declare pkgAbsent(['${name}'])`;
 
-describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => {
+describe.each(['apt', 'dnf'] as const)('%s', (manager) => {
   test('a declared package is not removed for a conflict or as a dependent', async () => {
     const box = await host(manager, 'wall', 'nfs');
     const later = tasks('base', async ({ ensure, read }) => {
@@ -143,7 +143,7 @@ describe.each(['apt', 'dnf'] as const)('%s', { timeout: 120_000 }, (manager) => 
   });
 });
 
-describe('apt', { timeout: 120_000 }, () => {
+describe('apt', () => {
   const removal = 'install rival, remove wall (conflict) (1.0-1)';
 
   test('another removal is a note, unless it is declared or accepted', async () => {
@@ -261,7 +261,7 @@ echo 'deb [trusted=yes] copy:/opt/repo ./' >/etc/apt/sources.list; apt-get updat
   });
 });
 
-test('dnf: an upgrade names an obsoleted package, but not the oldest kernel', { timeout: 120_000 }, async () => {
+test('dnf: an upgrade names an obsoleted package, but not the oldest kernel', async () => {
   const box = await host('dnf', 'wall', 'kern-1.0', 'kern-2.0');
   expect(await run(box, [role('base', pkg('kern'), pkgUpgrade())], true)).toEqual([
     alsoRemoves('the upgrade', 'wall'),

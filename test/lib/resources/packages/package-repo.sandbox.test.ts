@@ -33,7 +33,7 @@ beforeAll(async () => {
   rpm = await rpmRepository(dir, [{ name: 'kubelet', version: '1.29.6-150500.1.1' }]);
   await trusted.detachSign(join(rpm, 'repodata/repomd.xml'), join(rpm, 'repodata/repomd.xml.asc'));
   await stopGpgAgent(home);
-}, 60_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 const sha256 = (bytes: Buffer): string => createHash('sha256').update(bytes).digest('hex');
@@ -58,7 +58,7 @@ const aptRepo = (key: Parameters<typeof packageRepo>[1]['deb']) =>
 const flat = (key: { url: string; sha256?: string } | { text: string }) =>
   aptRepo({ uri: `file://${deb}/`, suite: '/', key });
 
-describe('apt', { timeout: 60_000 }, () => {
+describe('apt', () => {
   test('packageRepoAbsent removes a repository and its key, but no file of others', async () => {
     const box = await debianHost();
     const files = sh`find /etc/apt/sources.list.d /etc/apt/keyrings -type f`;
@@ -156,7 +156,7 @@ END`);
   });
 });
 
-describe('dnf', { timeout: 60_000 }, () => {
+describe('dnf', () => {
   const repo = (key: { url: string } | { text: string }) =>
     packageRepo('kubernetes', { rpm: { baseurl: `file://${rpm}`, key, exclude: ['cri-tools'], repoGpgcheck: true } });
 

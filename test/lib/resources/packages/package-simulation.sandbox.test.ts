@@ -44,7 +44,7 @@ beforeAll(async () => {
     { name: 'a-successor-whose-name-does-not-fit-into-the-column-of-dnf', version: '1.0-1', head: ['Obsoletes: old'] },
     { name: 'old', version: '1.0-1' },
   ]);
-}, 120_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 const deb = (name: string, version = '1.0-1'): string => `${repos.apt}/${name}_${version}_all.deb`;
@@ -84,7 +84,7 @@ const notesOf = async (box: PackageSandbox, resource: AnyResource): Promise<read
 
 const failure = (said: string) => ({ code: 'CommandFailed', details: { said: expect.stringContaining(said) } });
 
-describe('apt', { timeout: 120_000 }, () => {
+describe('apt', () => {
   const stateOf = (box: PackageSandbox, name = 'db'): Promise<string> =>
     box.inside(sh`dpkg-query -W -f ${'${db:Status-Abbrev}${Version}'} ${name}`);
   const pin = (version: string, priority: number) =>
@@ -200,7 +200,7 @@ describe('apt', { timeout: 120_000 }, () => {
   });
 });
 
-describe('dnf', { timeout: 120_000 }, () => {
+describe('dnf', () => {
   const configure = (line: string) => sh`echo ${line} >>/etc/dnf/dnf.conf`;
 
   test('a command that ignores the holds is refused if it changes another held package', async () => {

@@ -45,7 +45,7 @@ const aptCases: readonly Case[] = [
   [`${dir}/kubernetes.sources`, `Types: deb\nURIs: ${uri}\nSuites: /\nSigned-By: /k.gpg`, 'fine'],
 ];
 
-test('apt: refuses a conflicting definition and names its file', { timeout: 120_000 }, async () => {
+test('apt: refuses a conflicting definition and names its file', async () => {
   const box = await packageSandbox();
   const reset = sh`rm -rf /etc/apt/sources.list ${dir}; mkdir ${dir}`;
   for (const [path, text, expected] of aptCases) {
@@ -79,7 +79,7 @@ const dnfCases: readonly Case[] = [
   ['/etc/yum.repos.d/kubernetes.repo', '[kubernetes]\nbaseurl=http://x/', 'fine'],
 ];
 
-test('dnf: refuses a second section with the same name', { timeout: 120_000 }, async () => {
+test('dnf: refuses a second section with the same name', async () => {
   const box = await packageSandbox();
   const reset = sh`
 : >/var/lib/dpkg/status

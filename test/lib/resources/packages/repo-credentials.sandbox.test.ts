@@ -71,4 +71,4 @@ it('an apt repository with a password converges, and only root can read its defi
   expect(await converge('dash', repo, box)).toEqual([{ path: expect.stringContaining('only by root') }]);
   expect(await converge('dash', repo, box)).toEqual([]);
   expect(exposed).toEqual([]);
-}, 60_000);
+});

@@ -1,12 +1,10 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { type PipOptions, pip, pipAbsent, secret } from '../../../../lib/index.ts';
 import { sh } from '../../../../lib/script/sh.ts';
 import { localWriter, noPriorChanges, probeOn, shells } from '../../../support/resource-harness.ts';
 import { expectChanges } from '../interrupt.ts';
 import { type Machine, machine } from '../machine.ts';
 import { listInstalled, machineWithWheels, wheelEnv, writeProject } from './wheels.ts';
-
-vi.setConfig({ testTimeout: 240_000 });
 
 const venv = '/srv/app/venv';
 const asAda = (options: PipOptions) => pip(venv, { user: 'ada', env: wheelEnv, ...options });

@@ -1,11 +1,9 @@
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { commandFailed } from '../../../../lib/core/errors.ts';
 import { sh, timer } from '../../../../lib/index.ts';
 import { localWriter, noPriorChanges, probeOn } from '../../../support/resource-harness.ts';
 import { type Machine, machine } from '../machine.ts';
 import { withSystemd } from '../systemd.ts';
-
-vi.setConfig({ testTimeout: 120_000 });
 
 const units = '/usr/lib/systemd/system';
 const run = sh`echo ran >>/run/runs`;

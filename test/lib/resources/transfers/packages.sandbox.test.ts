@@ -36,7 +36,7 @@ beforeAll(async () => {
   await signer.detachSign(join(deb, 'Release'), join(deb, 'Release.gpg'));
   await writeFile(join(dir, 'key'), signer.armored);
   await stopGpgAgent(dir);
-}, 60_000);
+});
 afterAll(() => rm(dir, { recursive: true }));
 
 async function setUp(plan: FaultPlan) {
@@ -56,7 +56,7 @@ printf '#!/bin/sh\n%s\n' ${shortSleep} >/usr/sbin/sleep && chmod 755 /usr/sbin/s
   };
 }
 
-describe('packages from a source that fails', { timeout: 120_000 }, () => {
+describe('packages from a source that fails', () => {
   test.each<[string, FaultPlan]>([
     ['each fault for each file', (path, count) => (path.includes('by-hash') ? 404 : transientFaults[count])],
     ['a fifth of the requests', failOneFifth(1)],

@@ -80,7 +80,7 @@ const projectsOf = (...configs: readonly TestUserConfig[]) => configs.map((confi
 const test: TestUserConfig = {
   projects: projectsOf(unitFiles, integrationFiles),
   // Tests mostly wait for child processes, so use more workers than cores.
-  maxWorkers: availableParallelism() + 3,
+  maxWorkers: availableParallelism() + 5,
   sequence: { sequencer: SlowestFirstSequencer },
   coverage: {
     provider: 'v8',

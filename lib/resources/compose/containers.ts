@@ -37,9 +37,12 @@ export const parseContainers = (output: string): readonly Container[] =>
     })
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 
+/** Podman reports a container that has ended as `stopped`, until it has cleaned up after it. */
+export const hasEnded = (status: string): boolean => ['exited', 'stopped', 'dead'].includes(status);
+
 /** A container of a service in `oneShot` may also have ended with exit code 0. */
 export const isUp = ({ service, status, exitCode }: Container, oneShot: readonly string[]): boolean =>
-  status === 'running' || (oneShot.includes(service) && status === 'exited' && exitCode === 0);
+  status === 'running' || (oneShot.includes(service) && hasEnded(status) && exitCode === 0);
 
 /** Returns these containers, and all that require one of them, directly or not. */
 export function withDependents(chosen: readonly Container[], all: readonly Container[]): readonly Container[] {

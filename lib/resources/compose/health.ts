@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { type Fault, fault } from '../../core/faults.ts';
 import { type FinalCheck, settleSeconds } from '../final-checks.ts';
 import { nonEmptyLines } from '../parse.ts';
-import type { Container } from './containers.ts';
+import { type Container, hasEnded } from './containers.ts';
 import { type Project, printHealth } from './scripts.ts';
 
 /** The default interval of a health check. A container that a later step has repaired needs that long to show it. */
@@ -57,7 +57,7 @@ function judgeContainer(
   const isLooping = last.Status === 'restarting' || last.restarts > first.restarts + 1;
   const problem = [
     isLooping && 'is in a restart loop',
-    ['exited', 'stopped', 'dead'].includes(last.Status) && !hasFinished && `has ended with exit code ${last.ExitCode}`,
+    hasEnded(last.Status) && !hasFinished && `has ended with exit code ${last.ExitCode}`,
     last.Status === 'running' && (last.Health ?? last.Healthcheck)?.Status === 'unhealthy' && 'is unhealthy',
   ].find((text) => text !== false);
   if (problem === undefined) return [];

@@ -87,6 +87,19 @@ describe('Docker Compose', () => {
   });
 });
 
+test.each(['running', 'stopped', 'exited'])(
+  'a one-shot container that Podman reports as %s is not started again',
+  async (status) => {
+    const project = {
+      program: 'podman 1.6.0',
+      services: { migrate: {} },
+      dryRun: ['shop_migrate'],
+      rows: [row('shop_migrate', { status })],
+    };
+    expect(changesOf({ ...project, receipt: (await apply(project)).receipt })).toEqual([]);
+  },
+);
+
 describe('podman-compose', () => {
   const services = {
     db: { image: 'db', env_file: [{ path: 'db.env' }] },

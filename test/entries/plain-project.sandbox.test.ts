@@ -45,15 +45,11 @@ test.each([
   ['cis', '--help lists'],
   ['lock --check', '--help lists'],
   ['bundle out --for debian12/amd64', '--help lists'],
-])(
-  '%s says that it needs a cluster',
-  async (args, fix) => {
-    const { code, stderr } = await konverge(...args.split(' '));
-    expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('is for a Kubernetes cluster') });
-    expect(stderr).toContain(fix);
-  },
-  60_000,
-);
+])('%s says that it needs a cluster', async (args, fix) => {
+  const { code, stderr } = await konverge(...args.split(' '));
+  expect({ code, stderr }).toEqual({ code: 3, stderr: expect.stringContaining('is for a Kubernetes cluster') });
+  expect(stderr).toContain(fix);
+});
 
 test.each([
   ['rabbitmqUser', 'konverge', /^playbooks\/deploy\.ts:3: 'konverge' has no export 'rabbitmqUser'\nfix: see .*api\.md/],
@@ -64,19 +60,15 @@ test.each([
   ['b', '../role.ts', /'\.\.\/role\.ts' has no export 'b'\nfix: export it there/],
   ['a', './role.ts', /the imported file playbooks\/role\.ts does not exist/],
   ['a', 'roles/web', /the package 'roles' is not installed/],
-])(
-  'import { %s } from %j gives a fix and no stack trace',
-  async (name, module, expected) => {
-    writeFileSync(
-      join(folder, 'playbooks/deploy.ts'),
-      `// Deploys.\n\nimport { ${name} } from '${module}';\nconsole.log(${name});\n`,
-    );
-    const { code, stderr } = await konverge('deploy');
-    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(expected) });
-    expect(stderr).toMatch(/^.*\nfix: .*\n$/);
-  },
-  60_000,
-);
+])('import { %s } from %j gives a fix and no stack trace', async (name, module, expected) => {
+  writeFileSync(
+    join(folder, 'playbooks/deploy.ts'),
+    `// Deploys.\n\nimport { ${name} } from '${module}';\nconsole.log(${name});\n`,
+  );
+  const { code, stderr } = await konverge('deploy');
+  expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringMatching(expected) });
+  expect(stderr).toMatch(/^.*\nfix: .*\n$/);
+});
 
 test('a wrong import in hosts.ts gives the same fix', async () => {
   writeFileSync(join(folder, 'hosts.ts'), "import { clusterVars } from 'konverge';\nconsole.log(clusterVars);\n");

@@ -136,7 +136,10 @@ export async function startMysql(flavor: Flavor, settings: readonly string[] = [
       await exited;
     };
   }
-  let end = await start();
+  let end = await start().catch((error: unknown) => {
+    rmSync(folder, { recursive: true, force: true });
+    throw error;
+  });
 
   return {
     flavor,

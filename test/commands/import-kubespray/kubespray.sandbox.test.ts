@@ -77,24 +77,20 @@ it.each([
   ['node1', '192.0.2.11', '203.0.113.11', '22 +# default', '"sudo" +# inventory$'],
   ['node4', '192.0.2.14', '203.0.113.14', '2222 +# inventory', '"sudo" +# inventory\\nbecome.password: "•••••"'],
   ['node5', '192.0.2.15', 'node5.example.internal', '2222 +# inventory', '"sudo" +# inventory$'],
-])(
-  '--show-vars starts with the connection settings of %s',
-  async (name, address, host, port, become) => {
-    vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
-    const { stdout } = await site('-i', file, '--show-vars', name);
-    const lines = [
-      `address: "${address}" +# inventory`,
-      `ssh.host: "${host}" +# inventory`,
-      `ssh.port: ${port}`,
-      'ssh.user: "ops" +# inventory',
-      'ssh.jump: "jump@203.0.113.1" +# inventory',
-      'ssh.hostKeys: "yes" +# default',
-      `become.method: ${become}`,
-    ];
-    expect(stdout).toMatch(new RegExp(`^${lines.join('\n')}`, 'm'));
-  },
-  60_000,
-);
+])('--show-vars starts with the connection settings of %s', async (name, address, host, port, become) => {
+  vi.stubEnv('KONVERGE_TEST_BECOME', env.KONVERGE_TEST_BECOME);
+  const { stdout } = await site('-i', file, '--show-vars', name);
+  const lines = [
+    `address: "${address}" +# inventory`,
+    `ssh.host: "${host}" +# inventory`,
+    `ssh.port: ${port}`,
+    'ssh.user: "ops" +# inventory',
+    'ssh.jump: "jump@203.0.113.1" +# inventory',
+    'ssh.hostKeys: "yes" +# default',
+    `become.method: ${become}`,
+  ];
+  expect(stdout).toMatch(new RegExp(`^${lines.join('\n')}`, 'm'));
+});
 
 it('applies vars that are in the schema, and lets -e override them', async () => {
   const args = ['-i', file, '--show-vars', 'node5', '-e', 'sysctl."vm.max_map_count"=1'];
@@ -116,19 +112,15 @@ it.each([
   ['a backspace', '\b'],
   ['DEL', '\u007f'],
   ['a bidirectional override', '\u202e'],
-])(
-  'strips terminal control codes from notes: %s',
-  async (_, code) => {
-    const inventoryFile = join(folder, 'inventoryFile.ini');
-    const vars = `foo${code}bar=1\nansible_foo${code}bar=1\n`;
-    writeFileSync(inventoryFile, `[kube_control_plane]\nm1 ip=192.0.2.11\n[kube_node]\n[all:vars]\n${vars}`);
-    const { stderr } = await site('-i', inventoryFile, '--list-hosts', '-e', 'calico.variant=plain');
-    expect(stderr).toMatch(/ignored unknown vars: foobar$/m);
-    expect(stderr).toMatch(/ansible_foobar: is not used by konverge/);
-    expect(stderr).not.toMatch(/[^\P{Cc}\t\n]|\p{Bidi_Control}/u);
-  },
-  60_000,
-);
+])('strips terminal control codes from notes: %s', async (_, code) => {
+  const inventoryFile = join(folder, 'inventoryFile.ini');
+  const vars = `foo${code}bar=1\nansible_foo${code}bar=1\n`;
+  writeFileSync(inventoryFile, `[kube_control_plane]\nm1 ip=192.0.2.11\n[kube_node]\n[all:vars]\n${vars}`);
+  const { stderr } = await site('-i', inventoryFile, '--list-hosts', '-e', 'calico.variant=plain');
+  expect(stderr).toMatch(/ignored unknown vars: foobar$/m);
+  expect(stderr).toMatch(/ansible_foobar: is not used by konverge/);
+  expect(stderr).not.toMatch(/[^\P{Cc}\t\n]|\p{Bidi_Control}/u);
+});
 
 it('the mapping module in the error message loads an inventory with other group names', async () => {
   const text = '[masters]\nm1 ip=192.0.2.11\n[nodes]\nn1 ip=192.0.2.12\n';

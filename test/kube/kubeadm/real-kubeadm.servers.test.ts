@@ -223,9 +223,7 @@ ${keepAnonymousDiscoveryOff(script)}`);
   });
 });
 
-it('kubeadm and site give CoreDNS the same resources and placement, and site restores the defaults', {
-  timeout: 180_000,
-}, async () => {
+it('kubeadm and site give CoreDNS the same resources and placement, and site restores the defaults', async () => {
   const node = await createNode();
   const changes = { requests: { cpu: null }, limits: { memory: '300Mi', cpu: 0.5 } };
   const apply = (resources?: typeof changes) => converge('dash', dnsResources(resources, api()), node.box.environment);
@@ -256,7 +254,6 @@ it('kubeadm and site give CoreDNS the same resources and placement, and site res
 
 it.each(['1.29.4', '1.34.3'])(
   'kubeadm %s gives each node its own resolvConf, and keeps a custom one',
-  { timeout: 180_000 },
   async (version) => {
     const node = await createNode({ version });
     const settings = settingsWith({ version });

@@ -18,7 +18,7 @@ const renderConfig = async (overrides: object = {}): Promise<string> =>
   plannedContent(await planRole(containerd({ ...vars, ...overrides })), '/etc/containerd/config.toml');
 
 // The first run may have to download the containerd package.
-beforeAll(() => void containerdBinDir(), 120_000);
+beforeAll(() => void containerdBinDir());
 
 describe('config.toml parsed by a real containerd 1.6', () => {
   it('has the settings that the kubelet needs', async () => {

@@ -68,9 +68,7 @@ test('clients get a ready API server, or any that answers if none is ready', asy
   expect(new Set(names)).toEqual(new Set(['one', 'two']));
 });
 
-test('a connection from an outage is closed only if its server is not ready while another is', {
-  timeout: 60_000,
-}, async () => {
+test('a connection from an outage is closed only if its server is not ready while another is', async () => {
   const folder = await tempDir();
   const certificate = await selfSigned(folder);
   const [one, two] = [await apiServer('one', certificate), await apiServer('two', certificate)];

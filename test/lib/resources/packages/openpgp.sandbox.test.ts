@@ -52,21 +52,17 @@ test('fingerprints and expiry dates match those from gpg', () => {
   expect(readKeys(binary)).toEqual(read('newSubkey'));
 });
 
-test.each(shells)(
-  'a host downloads exactly the keys that are due for renewal, under %s',
-  { timeout: 60_000 },
-  async (shell) => {
-    expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
-    const keyPath = join(home, 'installed.asc');
-    const layout = aptLayout('a', { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } });
-    for (const [name, text] of Object.entries(files)) {
-      await writeFile(keyPath, text);
-      const { stdout } = await runOn(shell, expiryScript({ ...layout, keyPath }));
-      const { offered } = parseExpiry(stdout.toString().slice(expiryMarker.length));
-      expect([name, offered.toString()]).toEqual([name, due.includes(name) ? text : '']);
-    }
-  },
-);
+test.each(shells)('a host downloads exactly the keys that are due for renewal, under %s', async (shell) => {
+  expect(Object.keys(files).filter((name) => isRenewalDue(read(name), now))).toEqual(due);
+  const keyPath = join(home, 'installed.asc');
+  const layout = aptLayout('a', { uri: 'file:///a', suite: '/', key: { url: `file://${keyPath}` } });
+  for (const [name, text] of Object.entries(files)) {
+    await writeFile(keyPath, text);
+    const { stdout } = await runOn(shell, expiryScript({ ...layout, keyPath }));
+    const { offered } = parseExpiry(stdout.toString().slice(expiryMarker.length));
+    expect([name, offered.toString()]).toEqual([name, due.includes(name) ? text : '']);
+  }
+});
 
 test.each([
   ['expired', 'in29Days', true],

@@ -254,10 +254,10 @@ progress "$(printf '%s\n' "$rows" | grep -c ': Ready=True ')"
 exit 1`;
   const fix = 'run `kubectl describe node` on a Node that is not Ready, and check the pods of the network plugin';
   const wait = waitWithProgress('every Node is Ready', { until, seconds, fix });
-  return withSharedListingProbe(
-    listing,
-    withExplanation(wait, api, () => ({})),
-  );
+  const withNodes = withExplanation(wait, api, () => ({}));
+  // A Node says only that it has no network. The cause is usually the pod of the network plugin or of kube-proxy.
+  const withPods = withExplanation(withNodes, api, () => ({ namespace: 'kube-system' }));
+  return withSharedListingProbe(listing, withPods);
 }
 
 interface ProgressOptions {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { checkAdmission } from '../../../kube/api/admission.ts';
 import { explanationProbe } from '../../../kube/api/explain.ts';
 import { findBrokenWebhooks, readWebhookServices, unavailableApisProbe } from '../../../kube/api/extensions.ts';
-import { waitForRollout } from '../../../kube/api/waits.ts';
+import { waitForNodesReady, waitForRollout } from '../../../kube/api/waits.ts';
 import { drainedNode } from '../../../kube/drain/drain.ts';
 import { parseProbeResult } from '../../../lib/engine/results.ts';
 import { type Probe, sh } from '../../../lib/index.ts';
@@ -281,6 +281,15 @@ test('a timeout has the state and the newest warning of each object', async () =
   const conditions = [{ type: 'Ready', status: 'False', message: 'no network' }];
   await server.call('PATCH', '/api/v1/nodes/node/status', { status: { conditions } });
   expect(await read(explanationProbe(api, {}))).toEqual(['Node node: Ready=False, no network']);
+  const notReady = await waitForNodesReady(0, api)
+    .apply(localWriter('dash', await withKubectl(server)), { satisfied: false }, noPriorChanges)
+    .catch((thrown) => thrown);
+  expect(notReady.details.said.split('\n').slice(1)).toEqual([
+    'Node node: Ready=False, no network',
+    'DaemonSet agent: newest warning: FailedCreate: denied',
+    'Pod agent-x: ImagePullBackOff on node; newest warning: Failed: no such | image',
+    'Pod other: ImagePullBackOff on node',
+  ]);
 });
 
 test("kubeadm's CreateJob is ignored with its cause, unless a webhook is down", async () => {

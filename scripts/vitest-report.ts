@@ -26,13 +26,17 @@ export const vitestReport = z.object({
   ),
 });
 
-/** Returns the start of an error, indented and without its stack trace. */
-const excerpt = (error: string): readonly string[] =>
-  error
-    .split('\n')
-    .filter((line) => line.trim() !== '' && !/^\s+at /.test(line))
-    .slice(0, 6)
-    .map((line) => `    ${line.slice(0, 300)}`);
+const firstLines = 6;
+/** The output of a failed command has its cause near the end. */
+const lastLines = 30;
+
+/** Returns the start and the end of an error, indented and without its stack trace. */
+function excerpt(error: string): readonly string[] {
+  const lines = error.split('\n').filter((line) => line.trim() !== '' && !/^\s+at /.test(line));
+  const omitted = lines.length - firstLines - lastLines;
+  const shown = omitted > 1 ? lines.toSpliced(firstLines, omitted, `[${omitted} more lines]`) : lines;
+  return shown.map((line) => `    ${line.slice(0, 300)}`);
+}
 
 export function outcomeOf({ testResults }: z.infer<typeof vitestReport>): Outcome {
   const files = testResults.map((file) => ({ ...file, name: relative('.', file.name) }));

@@ -37,7 +37,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...addonsFindings(snapshot),
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
     ...secretsFindings(snapshot, (snapshot.hosts.find(isControlPlane) ?? first).vars),
-    ...typhaFindings(snapshot.hosts),
+    ...typhaFindings(snapshot.hosts, getResult(snapshot.cluster)?.pods ?? []),
     ...uncheckedKeyFindings(snapshot),
     ...availabilityFindings(snapshot),
     ...protectionFindings(snapshot),

@@ -10,6 +10,7 @@ import {
 } from '../../lib/index.ts';
 import { familyOf, isAtLeast, networkOfFamily, problemIf, splitNetworks } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
+import { removeTyphaCommand } from './settings.ts';
 import { type CalicoState, encapsulationOf, type IpPool, type Modes } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
@@ -153,9 +154,7 @@ export function describeEffects(
 ): readonly string[] {
   return [
     ...(state.hasTypha && vars.variant === 'plain'
-      ? [
-          'calico.variant is plain, but Typha is still installed: after this run, remove it with kubectl -n kube-system delete deployment,service,pdb calico-typha',
-        ]
+      ? [`calico.variant is plain, but Typha is still installed: after this run, remove it with ${removeTyphaCommand}`]
       : []),
     ...(changesMtu(state, vars)
       ? ['the new calico.mtu applies to new pods: recreate existing pods to change theirs']

@@ -111,7 +111,18 @@ describe('calico', () => {
     [earlier, 'calico: { variant: typha }', 0],
     [calico('Always', 'none'), '', 0],
   ])('status warns about a Typha that nobody has chosen (%#)', async (others, vars, count) => {
-    expect(typhaFindings((await observe({ others }, vars)).hosts)).toHaveLength(count);
+    expect(typhaFindings((await observe({ others }, vars)).hosts, [])).toHaveLength(count);
+  });
+
+  test.each<[string, string, number]>([
+    ['calico: { variant: plain }', 'calico-typha-5d8f-x2k', 1],
+    ['', 'calico-typha-5d8f-x2k', 1],
+    ['calico: { variant: plain }', 'calico-node-x2k', 0],
+    ['calico: { variant: typha }', 'calico-typha-5d8f-x2k', 0],
+  ])('status warns until an unused Typha is removed (%j, %s)', async (vars, name, count) => {
+    const { hosts } = await observe({ others: calico('Always', 'none') }, vars);
+    const fixes = typhaFindings(hosts, [{ name }]).map(({ mend }) => mend);
+    expect(fixes).toEqual(Array(count).fill(expect.stringContaining('delete deployment,service,pdb calico-typha')));
   });
 });
 

@@ -1,4 +1,4 @@
-import { selectSettings } from '../../../../kube/calico/settings.ts';
+import { removeTyphaCommand, selectSettings } from '../../../../kube/calico/settings.ts';
 import { type CalicoState, calicoStateProbe, type FailedRead } from '../../../../kube/calico/state.ts';
 import { isWritten } from '../../../core/fields.ts';
 import type { RunningDefault } from '../../../core/running-defaults.ts';
@@ -24,13 +24,24 @@ export const calicoDefault: RunningDefault<CalicoState | FailedRead> = {
   },
 };
 
-/** Warns about a Typha that the cluster has only because it was built with one. `hosts` have the decided vars. */
-export function typhaFindings(hosts: readonly ClusterHost[]): readonly Finding[] {
-  const calico = hosts.find(isControlPlane)?.vars.calico;
-  if (calico?.variant !== 'typha' || isWritten(calico, 'variant') || isWritten(calico, 'typhaReplicas')) return [];
-  const message =
-    "Calico's Typha has no TLS, so any client of port 5473 can read the policies, Services and pod labels";
+const exposure = "Calico's Typha has no TLS, so any client of port 5473 can read the policies, Services and pod labels";
+
+/** Warns about a Typha that the vars do not ask for. `hosts` have the decided vars, and `pods` are those of kube-system. */
+export function typhaFindings(
+  hosts: readonly ClusterHost[],
+  pods: readonly { readonly name: string }[],
+): readonly Finding[] {
+  const vars = hosts.find(isControlPlane)?.vars;
+  if (vars?.network.plugin !== 'calico') return [];
+  const { calico } = vars;
+
+  if (calico.variant === 'plain' && pods.some(({ name }) => name.startsWith('calico-typha-'))) {
+    const fix = `run npx konverge site, so that calico-node no longer uses it, and then ${removeTyphaCommand}`;
+    return [createFinding('warning', 'pod', `calico.variant is plain, but Typha still runs. ${exposure}`, { fix })];
+  }
+
+  if (calico.variant !== 'typha' || isWritten(calico, 'variant') || isWritten(calico, 'typhaReplicas')) return [];
   const fix =
     'set calico.variant: plain and run npx konverge site; to keep Typha, set it to typha and filter that port';
-  return [createFinding('warning', 'pod', message, { fix })];
+  return [createFinding('warning', 'pod', exposure, { fix })];
 }

@@ -58,7 +58,7 @@ function hostCells(
 ): readonly string[] {
   const { name, reached, endpointMs, clockMs, certificate } = host;
   if (!reached) return [name, 'unreachable', ...headings.slice(2).map(() => '–')];
-  const renewal = host.renewal?.next === undefined ? '' : `, renewal ${host.renewal.next.slice(0, 10)}`;
+  const renewal = host.renewal?.next === undefined ? '' : `, next check ${host.renewal.next.slice(0, 10)}`;
   const api = status.apiServers.find((entry) => entry.host === name);
   const member = status.etcd?.members.find((entry) => entry.name === name);
   return [

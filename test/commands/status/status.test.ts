@@ -75,3 +75,15 @@ test('a healthy cluster has no findings, as text and as metrics', async () => {
     "
   `);
 });
+
+test("the date beside a certificate is the timer's next check", async () => {
+  const renewal = { active: true, failed: false, next: '2026-12-20T03:00:00.000Z' };
+  const status = await statusWith({ hosts: { mn01: { renewal } } });
+  expect(formatStatus(status, (_, text) => text)).toMatch(/^mn01 .* 300 days, next check 2026-12-20$/m);
+});
+
+test('a Typha that still runs with calico.variant plain is a warning', async () => {
+  const pod = { name: 'calico-typha-5d8f-x2k', node: 'wn01', phase: 'Running', ready: true, restarts: 0, image: '' };
+  const { findings, exitCode } = await statusWith({ vars: ['calico.variant=plain'], cluster: { pods: [pod] } });
+  expect([exitCode, findings]).toMatchObject([5, [{ message: expect.stringContaining('Typha still runs') }]]);
+});

@@ -84,7 +84,7 @@ function familyError(thrown: unknown, family: OsFamily): KonvergeError {
     `${message} (while validating the role for the OS family ${family})`,
     details,
   ).with({
-    fix: `${details.fix ?? 'correct the role for that family'}, or declare families: ['${other}'] in the role`,
+    fix: `${details.fix ?? 'correct the role for that family'}; if the role is only for ${other}, declare families: ['${other}'] in it`,
   });
   if (stack !== undefined) error.stack = stack;
   return error;

@@ -114,7 +114,8 @@ function parseState(text: string): CalicoState {
     ipv6Pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv6'),
     node: node && toCalicoNode(node),
     hasTypha: selectItems(objects, z.object({ kind: z.literal('Service') })).length > 0,
-    usesTypha: config !== undefined && config.data.typha_service_name !== noTyphaService,
+    // Kubespray's ConfigMap has the key only with Typha.
+    usesTypha: (config?.data.typha_service_name ?? noTyphaService) !== noTyphaService,
     mtu: config?.data.veth_mtu,
     hasMtuAnnotation: config?.metadata.annotations[mtuAnnotation] !== undefined,
   };

@@ -68,7 +68,7 @@ describe('security.encryption', () => {
 });
 
 describe('calico', () => {
-  function calico(vxlan: string, typha: string): Outputs {
+  function calico(vxlan: string, typha?: string): Outputs {
     const env = [{ name: 'CALICO_IPV4POOL_VXLAN', value: vxlan }];
     const daemonSet = { spec: { template: { spec: { containers: [{ image: 'node:v3.31.7', env }] } } } };
     const config = { metadata: {}, data: { typha_service_name: typha } };
@@ -86,6 +86,7 @@ describe('calico', () => {
     ['the same with one API server left', { mn01: down, mn02: undefined, others: earlier }, '', 'typha ipip'],
     ['the same with a var', { others: earlier }, 'calico: { variant: plain }', 'plain ipip'],
     ['VXLAN without Typha', { others: calico('Always', 'none') }, '', 'plain vxlan'],
+    ['a ConfigMap without the key for Typha', { others: calico('Always') }, '', 'plain vxlan'],
     ['a cluster that is down', { others: down }, '', 'undefined undefined'],
   ])('%s', async (_, outputs, vars, expected) => {
     const { hosts } = await observe(outputs, vars);

@@ -4,6 +4,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata: { name: calico-config, namespace: kube-system }
 data:
+  typha_service_name: calico-typha
   calico_backend: bird
   veth_mtu: "0"
   cni_network_config: '{ "plugins": [{ "ipam": { "type": "calico-ipam" } }] }'

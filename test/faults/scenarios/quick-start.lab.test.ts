@@ -181,6 +181,8 @@ scenario(inProject, { shape, version: kubernetes.previousMinor, cordoned: cp3, a
       expect(failures.map(({ host }) => host)).toEqual([cp1]);
       expect(stdout).toContain('is not in the list of known controllers');
       expect(runsWith(`--${controllers}`)).toEqual([]);
+      // The failed run does not wait for the kubelet's startup probe, which succeeds up to 20 seconds after the start.
+      cluster.kubectl(`-n kube-system wait --for=condition=Ready --timeout=60s pod/kube-controller-manager-${cp1}`);
     },
   },
   {

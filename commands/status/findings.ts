@@ -12,7 +12,7 @@ import { describeMember } from '../../kube/etcd/members.ts';
 import { protectCommand } from '../../kube/etcd/repairs.ts';
 import { listEtcdProblems, raftLag } from '../../kube/etcd/state.ts';
 import { abbreviateNames, formatCount, groupBy } from '../../lib/internal.ts';
-import { vipFindings } from '../../roles/verify/internal.ts';
+import { hasEnded, vipFindings } from '../../roles/verify/internal.ts';
 import { apiFindings } from './api-findings.ts';
 import { listCauses } from './causes.ts';
 import { hostFindings } from './host-findings.ts';
@@ -37,7 +37,7 @@ export function collectFindings(snapshot: ClusterSnapshot): readonly Finding[] {
     ...addonsFindings(snapshot),
     ...etcdFindings(snapshot, first.vars.status.etcdLag),
     ...secretsFindings(snapshot, (snapshot.hosts.find(isControlPlane) ?? first).vars),
-    ...typhaFindings(snapshot.hosts, getResult(snapshot.cluster)?.pods ?? []),
+    ...typhaFindings(snapshot.hosts, getResult(snapshot.cluster)?.pods.filter((pod) => !hasEnded(pod)) ?? []),
     ...uncheckedKeyFindings(snapshot),
     ...availabilityFindings(snapshot),
     ...protectionFindings(snapshot),

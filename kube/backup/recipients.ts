@@ -22,4 +22,4 @@ export async function readProjectRecipients(): Promise<Recipients> {
 }
 
 export const encryptBackupsFix =
-  'list a key in .age-recipients (npx konverge secrets keygen >> .age-recipients), or set backup.recipients to [] for plain backups';
+  'list a key in .age-recipients (npx konverge secrets keygen >> .age-recipients; pubkey instead of keygen if you have an identity), or set backup.recipients to [] for plain backups';

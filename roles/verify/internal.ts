@@ -7,6 +7,7 @@ export {
   clusterStateProbe,
   findDnsOnOneNode,
   findNode,
+  hasEnded,
   isUnready,
   type PodView,
   podFindings,

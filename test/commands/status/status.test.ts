@@ -86,4 +86,7 @@ test('a Typha that still runs with calico.variant plain is a warning', async () 
   const pod = { name: 'calico-typha-5d8f-x2k', node: 'wn01', phase: 'Running', ready: true, restarts: 0, image: '' };
   const { findings, exitCode } = await statusWith({ vars: ['calico.variant=plain'], cluster: { pods: [pod] } });
   expect([exitCode, findings]).toMatchObject([5, [{ message: expect.stringContaining('Typha still runs') }]]);
+
+  const ended = await statusWith({ vars: ['calico.variant=plain'], cluster: { pods: [{ ...pod, phase: 'Failed' }] } });
+  expect(ended.findings).toEqual([]);
 });

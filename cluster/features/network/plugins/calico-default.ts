@@ -26,7 +26,7 @@ export const calicoDefault: RunningDefault<CalicoState | FailedRead> = {
 
 const exposure = "Calico's Typha has no TLS, so any client of port 5473 can read the policies, Services and pod labels";
 
-/** Warns about a Typha that the vars do not ask for. `hosts` have the decided vars, and `pods` are those of kube-system. */
+/** Warns about a Typha that the vars do not ask for. `hosts` have the decided vars, and `pods` run in kube-system. */
 export function typhaFindings(
   hosts: readonly ClusterHost[],
   pods: readonly { readonly name: string }[],
@@ -37,7 +37,7 @@ export function typhaFindings(
 
   if (calico.variant === 'plain' && pods.some(({ name }) => name.startsWith('calico-typha-'))) {
     const fix = `run npx konverge site, so that calico-node no longer uses it, and then ${removeTyphaCommand}`;
-    return [createFinding('warning', 'pod', `calico.variant is plain, but Typha still runs. ${exposure}`, { fix })];
+    return [createFinding('warning', 'pod', `Typha still runs, but the vars do not ask for it. ${exposure}`, { fix })];
   }
 
   if (calico.variant !== 'typha' || isWritten(calico, 'variant') || isWritten(calico, 'typhaReplicas')) return [];

@@ -11,6 +11,9 @@ function deployment(content: string, options: Parameters<typeof service>[1]) {
   return [config, service('app', { ...options, restartOn: [config] })] as const;
 }
 
+/** Once a unit has been restarted twice, both its probe and the check at the end of the run report it. */
+const distinct = (faults: readonly string[]) => [...new Set(faults)];
+
 test.each(['Restart=no', 'Restart=always'])('stayUpSeconds undoes a late crash, with %s', async (settings) => {
   const host = await systemdHost({ app: app(settings) });
   await host.run(deployment('good', { running: true, stayUpSeconds: 1 }));
@@ -47,8 +50,8 @@ test.each([
   await startJournal(host);
   const worker = service('worker', { running: true });
 
-  expect(await host.faults(worker)).toEqual(faults);
-  expect([...new Set(await host.faults(worker))], 'in the next run').toEqual(faults);
+  expect(distinct(await host.faults(worker))).toEqual(faults);
+  expect(distinct(await host.faults(worker)), 'in the next run').toEqual(faults);
 });
 
 /** A later step of the run, which returns once systemd has seen the crash. */
@@ -107,7 +110,8 @@ test('a service that the run has started, and that has crashed by its end, fails
 
 test('a crash after two seconds fails the run that has started the service, and each run while it loops', async () => {
   const host = await systemdHost({ app: app('Restart=on-failure\nStartLimitBurst=100') });
-  const deploy = (content: string) => host.faults(withRollback(deployment(content, { running: true })));
+  const deploy = async (content: string) =>
+    distinct(await host.faults(withRollback(deployment(content, { running: true }))));
 
   expect(await deploy('crash')).toEqual(['service-crashed']);
   // This run may find it between two starts, and then starts it.

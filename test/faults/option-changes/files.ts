@@ -162,7 +162,8 @@ export const fileWalks: Walks = {
       },
       values: [
         { to: { a: 2 } },
-        { to: { a: [1, 2] } },
+        { to: { a: [1, 2] }, back: { error: /ini-repeated-key/ } },
+        { with: { values: { a: [1] } }, to: { a: [1, 2] } },
         { to: { a: null } },
         { to: { a: 1, b: 2 }, back: otherLinesStay },
       ],

@@ -53,7 +53,7 @@ export const systemWalks: Walks = {
     declare: (options) => k.git('/srv/app', options),
     options: {
       depth: [
-        { to: 1, forward: documented(/^\+ one$/, '`depth` limits what is fetched'), back: { note: /shallow/ } },
+        { to: 1, both: documented(/^[+-] one$/, '`depth` limits what is fetched') },
         { to: 1, and: { ref: 'two' }, with: { ref: 'one' } },
       ],
       env: withoutEffect({ GIT_SSH_COMMAND: 'false' }),

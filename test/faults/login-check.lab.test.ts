@@ -225,6 +225,8 @@ describe.concurrent('en31', () => {
   testLockout('en31', 'AllowUsers', { login: ops });
   testLockout('en31', 'key options', { login: ops, setUp: plainKeys });
   test('a change of the user succeeds', { concurrent: false }, async () => {
+    // The previous case has declared a key, so this one would fail with `undeclared-key`.
+    await runOn('en31', 'rm -r /var/lib/konverge/records/playbooks');
     await expectChange('en31', root, { change: 'user' });
     expect(await canLogIn('en31', root)).toBe(false);
     expect(await site('en31', ops, { change: 'user' })).toMatchObject(unchanged);

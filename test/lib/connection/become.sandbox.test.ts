@@ -1,9 +1,11 @@
+import { chmod } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { connect } from '../../../lib/connection/index.ts';
 import { asKonvergeError, isUnreachable } from '../../../lib/core/errors.ts';
 import { secret } from '../../../lib/core/secret.ts';
 import { sh } from '../../../lib/script/sh.ts';
 import { password, prepareMachine, type Sshd, startSshd, users } from '../../support/sshd.ts';
+import { stubCommands } from '../../support/stub-commands.ts';
 import { sudoRs } from './sudo-rs.ts';
 
 const correctPassword = secret(password);
@@ -103,15 +105,17 @@ describe('a login without a root shell', () => {
     });
   });
 
-  it('times out if sudo does not respond', async () => {
-    const sshd = await startSshd();
+  it('times out if a stub of sudo does not respond', async () => {
+    const stubs = await stubCommands({ sudo: 'exec cat >/dev/null' });
+    await chmod(stubs, 0o755);
+    const sshd = await startSshd({ config: `SetEnv PATH=${stubs}:/usr/bin:/bin` });
     onTestFinished(() => sshd.remove());
     const failed = connect(sshd.target({ user: users.asking }, { method: 'sudo', password: correctPassword }), {
-      becomeTimeoutMs: 1,
+      becomeTimeoutMs: 3000,
     });
     await expect(failed).rejects.toMatchObject({
       code: 'BecomeFailed',
-      message: expect.stringMatching(/within 0.001 s/),
+      message: expect.stringMatching(/within 3 s/),
     });
   });
 });

@@ -8,12 +8,12 @@ import { withoutProjectNotes } from '../core/warning.ts';
 import type { HostView } from '../inventory/types.ts';
 import type { Play } from '../play/play.ts';
 import type { RunState } from './context.ts';
-import { recordSkippedPackages } from './declared-packages.ts';
+import { recordSkippedPackages, type SkippedRole } from './declared-packages.ts';
 import { type PreviewSkipped, recordSkippedDeclaration } from './host-declarations.ts';
 import { type PreviewedStep, previewStep } from './preview.ts';
 import { selectSteps } from './select-plays.ts';
 
-type SkippedStep = PreviewedStep & { readonly role: string };
+type SkippedStep = PreviewedStep & SkippedRole;
 
 export type ListSkippedSteps = (host: string) => readonly SkippedStep[];
 
@@ -52,7 +52,7 @@ export function createSkippedPreview(run: RunState, listSteps: ListSkippedSteps)
     for (const step of listSteps(host)) {
       await previewStep(run, await run.pool.open(host), step, (resources) => {
         for (const resource of resources) recordSkippedDeclaration(host, resource);
-        recordSkippedPackages(host, step.role, resources);
+        recordSkippedPackages(host, step, resources);
       });
       // The next `ensure` of a running role would report them as its own.
       reportPendingConversions();

@@ -27,12 +27,14 @@ export function requireResumableRun(run: PastRun | undefined, playbook: string):
   return run;
 }
 
+type CompletedStep = HostStep & { readonly isCompleted: true };
+
 export interface RemainingWork {
   readonly plays: readonly PreparedPlay[];
   /** The roles of the last run that are not repeated. */
   readonly completedRoles: readonly CompletedRole[];
   /** Their steps, by host. */
-  readonly completedSteps: ReadonlyMap<string, readonly HostStep[]>;
+  readonly completedSteps: ReadonlyMap<string, readonly CompletedStep[]>;
   /** For each host, the first role whose inputs have changed. That role and all later ones run again. */
   readonly firstChangedRoles: ReadonlyMap<string, string>;
 }
@@ -43,7 +45,7 @@ export interface RemainingWork {
  */
 export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, shared: SharedInputs): RemainingWork {
   const completedRoles: CompletedRole[] = [];
-  const completedSteps = new Map<string, HostStep[]>();
+  const completedSteps = new Map<string, CompletedStep[]>();
   const firstChangedRoles = new Map<string, string>();
   const startedHosts = new Set<string>();
   const fingerprintStep = createStepFingerprinter(run.salt, shared);
@@ -60,7 +62,7 @@ export function findRemainingWork(plays: readonly PreparedPlay[], run: PastRun, 
         if (previous === undefined || hasChanged || isBatchStep(step.prepared)) startedHosts.add(host.name);
         if (startedHosts.has(host.name)) return [step];
         completedRoles.push(entry);
-        completedSteps.getOrInsertComputed(host.name, () => []).push(step);
+        completedSteps.getOrInsertComputed(host.name, () => []).push({ ...step, isCompleted: true });
         return [];
       });
       steps.set(host.name, remaining);

@@ -129,6 +129,30 @@ test('a transaction learns the packages of skipped roles, except those that the 
   ]);
 });
 
+test('--resume counts the packages of a completed role as its own, like the run that it continues', async () => {
+  const { run } = await createProject();
+  const declared: unknown[] = [];
+  const transaction: Resource<boolean> = {
+    ...stub('transaction'),
+    diff: () => [{ path: 'rival' }],
+    async apply(host) {
+      const packages = (await host.declaredPackages?.()) ?? [];
+      declared.push(packages.map(({ role, name, isAbsent }) => `${role} ${name} ${isAbsent}`).toSorted());
+      throw new Error('leaves a run to resume');
+    },
+  };
+  const steps = [
+    tasks('base', ({ ensure }) => ensure({ ...stub('pkg'), manages: pkg('wall').manages })),
+    tasks('app', ({ ensure }) => ensure(transaction)),
+    tasks('uninstall', ({ ensure }) => ensure({ ...stub('pkgAbsent'), manages: pkgAbsent('wall').manages })),
+  ];
+
+  await run(steps);
+  const { events } = await run(steps, '--resume');
+  expect(JSON.stringify(events)).toContain('1 role already completed');
+  expect(declared).toEqual(Array(2).fill(['base wall false', 'uninstall wall true']));
+});
+
 test('skipped roles change and report nothing, even if they are broken', async () => {
   const { run, marker } = await createProject();
   const fail = () => {

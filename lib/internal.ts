@@ -75,6 +75,7 @@ export { abbreviateNames } from './inventory/problems.ts';
 export { keysAt, schemasAt } from './inventory/schema-paths.ts';
 export { unlessUndecrypted } from './inventory/unknown-vars.ts';
 export { localFile } from './local/sources.ts';
+export { withDecidedVars } from './play/decided-vars.ts';
 export { type FinishedRun } from './play/play.ts';
 export { renderSecretTemplate, renderTemplate } from './play/template.ts';
 export { collapseHostRanges } from './report/host-names.ts';

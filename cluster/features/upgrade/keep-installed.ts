@@ -1,11 +1,12 @@
 import { describeBundled } from '../../../kube/downloads/bundle-index.ts';
 import { type Choice, defaultVersion, type Keep } from '../../../kube/downloads/effective-version.ts';
 import { type ComponentName, isComponentName } from '../../../kube/downloads/installed-release.ts';
-import type { Context, HostView, Step } from '../../../lib/index.ts';
+import type { Context, Step } from '../../../lib/index.ts';
 import { compareVersions, getAtPath } from '../../../lib/internal.ts';
 import { isUnset, resolveMemberVersion, resolveVersions } from '../../core/effective-versions.ts';
 import { getBundleUrl } from '../../core/mirrors.ts';
 import type { SourceVars } from '../../core/sources.ts';
+import { withPrepare } from '../../core/with-prepare.ts';
 import { addonRolePrefix } from '../addons/step.ts';
 import { resolvePluginVersion } from '../network/effective-version.ts';
 
@@ -37,13 +38,6 @@ const dependentRoles = new Map<string, readonly ComponentName[]>([
   ['calico-images', ['calico']],
   ['network-images', []],
 ]);
-
-const withPrepare = <V>(step: Step<V>, prepare: Step<V>['prepare']): Step<V> => ({
-  ...step,
-  tagged: (...tags) => withPrepare(step.tagged(...tags), prepare),
-  when: <W extends V>(condition: (host: HostView<W>) => boolean) => withPrepare<W>(step.when(condition), prepare),
-  prepare,
-});
 
 function withEffectiveVersions<V extends SourceVars>(step: Step<V>, keep: Keep): Step<V> {
   const { role } = step;

@@ -2,11 +2,12 @@
 
 import { defineProbeKubectl } from '../../../../kube/api/kubectl.ts';
 import { adminConf } from '../../../../kube/paths.ts';
-import { type Probe, refused, type Step, sh, tasks } from '../../../../lib/index.ts';
-import { isAtLeast, named } from '../../../../lib/internal.ts';
+import { type Probe, type Step, sh, type VarsPatch } from '../../../../lib/index.ts';
+import { isAtLeast, named, withDecidedVars } from '../../../../lib/internal.ts';
 import { getBundleUrl } from '../../../core/mirrors.ts';
 import type { RunningDefault } from '../../../core/running-defaults.ts';
 import { type ClusterHost, isControlPlane } from '../../../core/topology.ts';
+import { withPrepare } from '../../../core/with-prepare.ts';
 import type { ClusterVars } from '../../../vars.ts';
 import { getCiliumVersion, getValue, isOn } from './cilium-values.ts';
 
@@ -36,42 +37,47 @@ const isUndecided = ({ vars }: ClusterHost): boolean =>
   vars.network.cilium?.imageRegistry === undefined &&
   getBundleUrl(vars) === undefined;
 
-const values = {
-  hubble: { tls: { auto: { method: 'cronJob' } } },
-  // A Job that deletes itself would be missing from the release in every later run.
-  certgen: { ttlSecondsAfterFinished: null },
+const withCronJob: VarsPatch<ClusterVars> = {
+  network: {
+    cilium: {
+      values: {
+        hubble: { tls: { auto: { method: 'cronJob' } } },
+        // A Job that deletes itself would be missing from the release in every later run.
+        certgen: { ttlSecondsAfterFinished: null },
+      },
+    },
+  },
 };
 
 /**
  * A new release gets the chart's CronJob. An installed one keeps its method, because the change would replace Cilium's CA.
  * Before 1.19 the first Job is a hook, for which Helm would wait before any worker has joined.
  */
+const needsCronJob = ({ vars }: ClusterHost, issuer: Issuer): boolean =>
+  issuer === 'cronJob' || (issuer === 'none' && isAtLeast(getCiliumVersion(vars), '1.19'));
+
 export const hubbleRenewalDefault: RunningDefault<Issuer> = {
   probe: (host) => (isControlPlane(host) && isUndecided(host) ? issuerProbe(host) : undefined),
   decide({ hosts }) {
     const isRunning = hosts.some(({ host, state }) => isControlPlane(host) && state === 'member');
     const issuer = isRunning ? hosts.find(({ fact }) => fact !== undefined)?.fact : 'none';
-    return ({ host }) =>
-      isUndecided(host) &&
-      (issuer === 'cronJob' || (issuer === 'none' && isAtLeast(getCiliumVersion(host.vars), '1.19')))
-        ? { network: { cilium: { values } } }
-        : undefined;
+    return ({ host }) => (isUndecided(host) && needsCronJob(host, issuer) ? withCronJob : undefined);
   },
 };
 
-/** A run that has started without an API server has no default, and may have repaired one before it reaches Cilium. */
-export const hubbleRenewalStep: Step<ClusterVars> = tasks<ClusterVars>(
-  'hubble-renewal',
-  async ({ host, read }, vars) => {
-    const issuer = await read({ ...issuerProbe({ address: host.address, vars }), assumed: 'none' });
-    if (issuer !== 'cronJob') return;
-    throw refused(
-      "Cilium would lose its CronJob for Hubble's certificates, which this run could not see when it started",
-      {
-        fix: 'run again, now that an API server answers, or set network.cilium.values.hubble.tls.auto.method',
+/** Makes the step that installs Cilium take the default when it runs, because the run may have started without an API server. */
+export const withHubbleRenewal = (step: Step<ClusterVars>): Step<ClusterVars> =>
+  withPrepare(step, (host, inventory, isSelected) => {
+    const asGiven = step.prepare(host, inventory, isSelected);
+    if (!isUndecided(host)) return asGiven;
+    return {
+      ...asGiven,
+      async run(context) {
+        const probe = issuerProbe({ address: context.host.address, vars: host.vars });
+        const issuer = await context.read<Issuer>({ ...probe, assumed: 'helm' });
+        const patches = needsCronJob(host, issuer) ? [withCronJob] : [];
+        const [decided = host] = withDecidedVars([host], new Map([[host.name, patches]]));
+        await step.prepare(decided, inventory, isSelected).run(context);
       },
-    );
-  },
-)
-  .when((host: ClusterHost) => isUndecided(host))
-  .tagged('network');
+    };
+  });

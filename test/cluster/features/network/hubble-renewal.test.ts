@@ -1,9 +1,15 @@
 import { expect, test } from 'vitest';
 import type { HostState } from '../../../../cluster/core/running-defaults.ts';
-import { hubbleRenewalDefault } from '../../../../cluster/features/network/plugins/hubble-renewal.ts';
+import {
+  hubbleRenewalDefault,
+  withHubbleRenewal,
+} from '../../../../cluster/features/network/plugins/hubble-renewal.ts';
 import { networkSteps } from '../../../../cluster/features/network/steps.ts';
-import { clusterVars } from '../../../../cluster/vars.ts';
+import { keepInstalled } from '../../../../cluster/features/upgrade/keep-installed.ts';
+import { type ClusterVars, clusterVars } from '../../../../cluster/vars.ts';
 import { fakeHosts } from '../../../../entries/testing.ts';
+import { tasks } from '../../../../lib/index.ts';
+import { probeName } from '../../../support/named-probes.ts';
 
 const relay = { relay: { enabled: true } };
 const withRelay = { values: { hubble: relay } };
@@ -28,24 +34,46 @@ test.each<[string, object, HostState, string, boolean]>([
   expect(JSON.stringify(patch ?? {}).includes('cronJob')).toBe(expected);
 });
 
-/** Runs the steps that precede Cilium's own, with vars that the observation has left undecided. */
-async function runBeforeCilium(cilium: object, output: string) {
+/** Runs a stub of Cilium's step with vars that the observation has left undecided, and returns the values that it got. */
+async function installUndecided(cilium: object, output: string): Promise<string> {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, network: { plugin: 'cilium', cilium } });
   const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
-  const hosts = fakeHosts({ hosts: [host], answer: () => output });
-  for (const step of networkSteps.filter((each) => each.isFor(host)).slice(0, -1)) await hosts.run(step, host.name);
+  let values = '';
+  const stub = tasks<ClusterVars>('cilium', async (_, { network }) => {
+    values = JSON.stringify(network.cilium?.values);
+  });
+  await fakeHosts({ hosts: [host], answer: () => output }).run(keepInstalled(withHubbleRenewal(stub)), host.name);
+  return values;
 }
 
 const withCronJob = 'daemonset.apps/cilium\ncronjob.batch/hubble\nanswered';
-
-test('a run that has repaired the API does not take the CronJob from the release', async () => {
-  await expect(runBeforeCilium(withRelay, withCronJob)).rejects.toThrow('would lose its CronJob');
-});
+const ownMethod = { values: { hubble: { ...relay, tls: { auto: { method: 'helm' } } } } };
 
 test.each([
-  ['a release without the CronJob', withRelay, 'daemonset.apps/cilium\nanswered'],
-  ['a cluster without Cilium', withRelay, 'answered'],
-  ['a method that is set', { values: { hubble: { ...relay, tls: { auto: { method: 'helm' } } } } }, withCronJob],
-])('it goes on with %s', async (_, cilium, output) => {
-  await expect(runBeforeCilium(cilium, output)).resolves.toBeUndefined();
+  ['a release with the CronJob', withRelay, withCronJob, true],
+  ['a cluster without Cilium', withRelay, 'answered', true],
+  ['a release without the CronJob', withRelay, 'daemonset.apps/cilium\nanswered', false],
+  ['a chart whose first Job is a hook', { ...withRelay, version: '1.18.14' }, 'answered', false],
+  ['a method that is set', ownMethod, withCronJob, false],
+])('a run that has started without an API server decides for %s', async (_, cilium, output, expected) => {
+  const values = await installUndecided(cilium, output);
+  expect([values.includes('relay'), values.includes('cronJob')]).toEqual([true, expected]);
+});
+
+test('the step of the playbooks asks for the issuer', async () => {
+  const network = { plugin: 'cilium', cilium: withRelay };
+  const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, network });
+  const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
+  const asked: unknown[] = [];
+  const answer = (_: string, script: string) => {
+    asked.push(probeName(script));
+    return '';
+  };
+
+  // The hosts do not answer Cilium's own probes.
+  for (const step of networkSteps.filter((each) => each.isFor(host)))
+    await fakeHosts({ hosts: [host], answer })
+      .run(keepInstalled(step), host.name)
+      .catch(() => undefined);
+  expect(asked).toContain('hubble-issuer');
 });

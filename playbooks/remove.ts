@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 import { main, play, playbook, withFlags, z } from 'konverge';
 import {
+  type ClusterHost,
   clusterPreflightSteps,
   firewallListsHosts,
   firewallSteps,
@@ -66,11 +67,14 @@ export const remove = (options: z.output<typeof flags>) =>
           { anyErrorsFatal: true },
         ),
         play('Remove leaving nodes from keepalived', group('controlPlane'), [keepalivedStep(group)]),
-        play('Update the backup timer', group('controlPlane'), [backupSchedule.for(vars.backupSchedule)]),
+        // A replacement may be in the inventory before it has joined, and a timer would fail there.
+        play('Update the backup timer', group('controlPlane'), [
+          backupSchedule.for((host: ClusterHost) => ({ ...vars.backupSchedule(host), onlyUpdate: true })),
+        ]),
         // They sign and approve certificates for the nodes that they list.
         play('Update the certificate timers', group('controlPlane', 'etcd'), [
           certificateSchedule
-            .for(vars.certificateSchedule)
+            .for((host: ClusterHost) => ({ ...vars.certificateSchedule(host), onlyUpdate: true }))
             .when((host) => isControlPlane(host) || usesExternalEtcd(host)),
         ]),
         play('Delete removed nodes from /etc/hosts', all, [hostnameStep(vars)]),

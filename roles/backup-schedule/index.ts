@@ -1,3 +1,4 @@
+import { fileExistsProbe } from '../../kube/api/record.ts';
 import { backupProgram, backupTimer, backupTimerAbsent } from '../../kube/backup/timer.ts';
 import { hostApiServer, listControlPlanes } from '../../kube/control-plane/nodes.ts';
 import { defineRole, file, service, unit } from '../../lib/index.ts';
@@ -13,7 +14,9 @@ export const backupSchedule = defineRole({
   name: 'backup-schedule',
   dir: import.meta.dirname,
   vars: backupScheduleVars,
-  async run({ host, inventory, ensure, template }, vars) {
+  async run({ host, inventory, ensure, read, template }, vars) {
+    if (vars.onlyUpdate === true && !(await read(fileExistsProbe(backupProgram)))) return;
+
     const { schedule } = vars;
     if (schedule === 'never') {
       await ensure(backupTimerAbsent());

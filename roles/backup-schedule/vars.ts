@@ -10,6 +10,7 @@ const reserve = z.strictObject({
 export const backupScheduleVars = z.strictObject({
   ...backupVars.pick({ cluster: true, versions: true }).shape,
   schedule: backupSettings.shape.schedule,
+  onlyUpdate: z.boolean().optional().describe('change nothing on a host that does not have the timer'),
   reserves: z
     .array(reserve)
     .default([{ path: scheduledBackupDir, free: '15%' }])

@@ -32,6 +32,7 @@ const certificateScheduleVars = z.strictObject({
     .optional()
     .describe('nodes whose requests for a kubelet serving certificate are approved, each for its own name and address'),
   usesBundle: z.boolean().optional().describe('without a schedule, use only an openssl that the host already has'),
+  onlyUpdate: z.boolean().optional().describe('change nothing on a host that has none of the timers'),
   users: kubeconfig.schema.shape.users,
   externalEtcd: externalEtcdSchema.optional().describe('set if etcd is external'),
   managedEtcd: z
@@ -53,12 +54,19 @@ export const certificateSchedule = defineRole({
   name: 'certificate-schedule',
   vars: certificateScheduleVars,
   async run(context, vars) {
+    if (vars.onlyUpdate === true && !(await hasAnyTimer(context))) return;
+
     const etcdRenewal = planEtcdRenewal(context, vars);
     await ensureRenewalTimer(context, vars, etcdRenewal);
     if (etcdRenewal?.isMember) await ensureSignerTimer(context, vars, etcdRenewal);
     if (context.host.groups.includes(vars.controlPlaneGroup)) await ensureApproverTimer(context, vars);
   },
 });
+
+async function hasAnyTimer({ read }: Context): Promise<boolean> {
+  const programs = [renewalProgram, signerProgram, approverProgram];
+  return (await Promise.all(programs.map((program) => read(fileExistsProbe(program))))).includes(true);
+}
 
 function planEtcdRenewal({ host }: Context, vars: ScheduleVars): EtcdRenewal | undefined {
   const { managedEtcd, externalEtcd, controlPlaneGroup, schedule, days } = vars;

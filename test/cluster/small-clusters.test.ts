@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { type ClusterVars, nodeMetadataPlay, roleVars } from '../../entries/cluster.ts';
+import { fakeHosts } from '../../entries/testing.ts';
 import { stepsFor } from '../../lib/engine/select-plays.ts';
 import type { Playbook } from '../../lib/index.ts';
 import { createCluster, withoutLeavingHosts } from '../../lib/inventory/index.ts';
@@ -152,6 +153,29 @@ describe('remove', () => {
     expect(steps.filter(({ role }) => role === 'certificate-schedule')).toMatchObject([
       { host: 'a', vars: { servingNodes: [{ name: 'a' }, { name: 'v' }] } },
     ]);
+  });
+
+  test.each([
+    ['leaves a control-plane node without the timers alone', '', []],
+    ['goes on to update the timers that a node has', 'yes', ['backup-schedule', 'certificate-schedule']],
+  ])('%s', async (_, exists, expected) => {
+    const inventory = await load({ controlPlane: ['a'], workers: ['v', 'w'] }, '', ['w']);
+    const hosts = withoutLeavingHosts(inventory.hosts);
+    const timers = book
+      .build(createCluster(inventory, book.optional))
+      .flatMap(({ steps }) => steps.filter(({ role }) => role.endsWith('-schedule')));
+    const answer = (_name: string, script: string) => {
+      if (script === '' || /^\[ ! -e \S+ \] \|\| echo yes$/m.test(script)) return exists;
+      throw new Error('another probe');
+    };
+
+    const continued: string[] = [];
+    for (const step of timers) {
+      await fakeHosts({ hosts, answer })
+        .run(step, 'a')
+        .catch(({ message }) => continued.push(message.includes('another probe') ? step.role : message));
+    }
+    expect([timers.length, continued]).toEqual([2, expected]);
   });
 
   test('refuses the last worker if the vars keep the control plane tainted', async () => {

@@ -10,7 +10,6 @@ import {
 } from '../../lib/index.ts';
 import { familyOf, isAtLeast, networkOfFamily, problemIf, splitNetworks } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
-import { removeTyphaCommand } from './settings.ts';
 import { type CalicoState, encapsulationOf, type IpPool, type Modes } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
@@ -148,14 +147,8 @@ k patch ${object} --type merge -p ${JSON.stringify({ spec: desired })}`,
 }
 
 /** Describes the effects of the new manifest that its objects do not show. */
-export function describeEffects(
-  state: CalicoState,
-  vars: Settings & Pick<CalicoVars, 'mtu' | 'variant'>,
-): readonly string[] {
+export function describeEffects(state: CalicoState, vars: Settings & Pick<CalicoVars, 'mtu'>): readonly string[] {
   return [
-    ...(state.hasTypha && vars.variant === 'plain'
-      ? [`calico.variant is plain, but Typha is still installed: after this run, remove it with ${removeTyphaCommand}`]
-      : []),
     ...(changesMtu(state, vars)
       ? ['the new calico.mtu applies to new pods: recreate existing pods to change theirs']
       : []),

@@ -19,6 +19,3 @@ export function selectSettings(given: Given, running?: Running): Pick<CalicoVars
 
 /** Calico's documentation recommends Typha for larger clusters. */
 export const maxNodesWithoutTypha = 50;
-
-export const removeTyphaCommand =
-  'kubectl -n kube-system delete deployment,service,pdb calico-typha --ignore-not-found';

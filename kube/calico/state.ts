@@ -3,6 +3,7 @@ import { concurrentProbe, type Probe, refused, sh } from '../../lib/index.ts';
 import { familyOf, named } from '../../lib/internal.ts';
 import { defineApiGet, parseApiObjects, systemObjectPath } from '../api/api-get.ts';
 import { type ApiServer, checkApiUnready } from '../api/kubectl.ts';
+import { digestAnnotation } from '../manifests/manifest-apply.ts';
 import { adminConf } from '../paths.ts';
 
 /** How a pool's traffic is encapsulated. Each mode is `Always`, `CrossSubnet` or `Never`. */
@@ -30,8 +31,9 @@ export interface CalicoState {
   readonly mtu: string | undefined;
   /** Whether an earlier run changed the MTU. */
   readonly hasMtuAnnotation: boolean;
-  readonly hasTypha: boolean;
-  /** Whether calico-config directs calico-node to Typha. Its objects stay after a change to `plain`. */
+  /** Whether konverge has applied the Service of Typha. Undefined if there is none. */
+  readonly typha: 'own' | 'foreign' | undefined;
+  /** Whether calico-config directs calico-node to Typha, which is deleted only after the pods have left it. */
   readonly usesTypha: boolean;
 }
 
@@ -61,8 +63,10 @@ const nodeSchema = z.object({
   spec: z.object({ template: z.object({ spec: z.object({ containers: z.tuple([container], z.unknown()) }) }) }),
   status: z.object({ numberReady: z.number().default(0) }).prefault({}),
 });
+const annotated = z.object({ annotations: z.record(z.string(), z.string()).default({}) });
+const serviceSchema = z.object({ kind: z.literal('Service'), metadata: annotated });
 const configSchema = z.object({
-  metadata: z.object({ annotations: z.record(z.string(), z.string()).default({}) }),
+  metadata: annotated,
   data: z.object({ veth_mtu: z.string().optional(), typha_service_name: z.string().optional() }),
 });
 
@@ -108,12 +112,13 @@ function parseState(text: string): CalicoState {
   const objects = parseApiObjects(text).flatMap((object) => listSchema.safeParse(object).data?.items ?? [object]);
   const [node] = selectItems(objects, nodeSchema);
   const [config] = selectItems(objects, configSchema);
+  const [service] = selectItems(objects, serviceSchema);
   const pools = selectItems(objects, poolSchema).map(({ metadata, spec }) => ({ name: metadata.name, ...spec }));
   return {
     pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv4'),
     ipv6Pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv6'),
     node: node && toCalicoNode(node),
-    hasTypha: selectItems(objects, z.object({ kind: z.literal('Service') })).length > 0,
+    typha: service && (service.metadata.annotations[digestAnnotation] === undefined ? 'foreign' : 'own'),
     // Kubespray's ConfigMap has the key only with Typha.
     usesTypha: (config?.data.typha_service_name ?? noTyphaService) !== noTyphaService,
     mtu: config?.data.veth_mtu,

@@ -36,6 +36,7 @@ export const calicoSettings = z.strictObject({
     .min(1)
     .default('kubernetes-internal-ip')
     .describe('IP autodetection method; first-found could select the VIP'),
+  timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
 });
 
 export const calicoVars = calicoSettings.extend({

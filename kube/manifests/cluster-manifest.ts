@@ -43,8 +43,14 @@ export interface ClusterManifest<State = unknown> {
     /** Must not fail if there is no cluster. */
     readonly probe: Probe<State | undefined>;
     /** Runs on the node that applies the objects, and may refuse. */
-    readonly prepare: (state: State | undefined) => Promise<ToObjects>;
+    readonly prepare: (state: State | undefined) => Promise<LiveChange>;
   };
+}
+
+interface LiveChange {
+  readonly objects: ToObjects;
+  /** Runs after the objects are applied, or planned under `--check`. */
+  readonly finish: () => Promise<void>;
 }
 
 /**
@@ -79,14 +85,16 @@ export async function applyClusterManifest<State>(
   }
   if (applier !== context.host.name) return false;
   const [content, state] = prefetched ?? (await readInputs());
-  const toObjects = live === undefined || healthy === undefined ? desired.objects : await live.prepare(state);
+  const change = healthy === undefined ? undefined : await live?.prepare(state);
   const isCurrent = hash('sha256', content) === desired.sha256;
   if (healthy === undefined || !isCurrent) {
     const dependsOn = `${desired.kept.kind} ${desired.kept.id}`;
     await plan(context, desired.name, healthy === undefined ? {} : { dependsOn });
+    if (context.check) await change?.finish();
     return false;
   }
-  await apply(context, vars, desired.name, toObjects(await parseDocumentsCached(content)));
+  await apply(context, vars, desired.name, (change ?? desired).objects(await parseDocumentsCached(content)));
+  await change?.finish();
   return true;
 }
 

@@ -18,9 +18,11 @@ export const networkReadyVars = z.strictObject({
   apiPort: clusterShape.apiPort,
 });
 
+type NetworkReadyVars = z.output<typeof networkReadyVars>;
+
 /** Waits until the workloads of the network plugin have rolled out, except on Nodes that are down. */
 export function waitForPlugin(
-  { workloads, namespace, timeout: seconds }: z.output<typeof networkReadyVars>,
+  { workloads, namespace, timeout: seconds }: Pick<NetworkReadyVars, 'workloads' | 'namespace' | 'timeout'>,
   api: ApiServer,
   failedHosts: ReadonlySet<string>,
   check = false,

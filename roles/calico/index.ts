@@ -2,6 +2,7 @@ import { calicoManifestPath, capTyphaReplicas } from '../../kube/calico/network.
 import { calicoObjects } from '../../kube/calico/objects.ts';
 import { selectSettings } from '../../kube/calico/settings.ts';
 import { calicoStateProbe, requireState } from '../../kube/calico/state.ts';
+import { removeUnusedTypha } from '../../kube/calico/typha-removal.ts';
 import type { CalicoInput } from '../../kube/calico/vars.ts';
 import { hostApiServer } from '../../kube/control-plane/nodes.ts';
 import { applyClusterManifest } from '../../kube/manifests/cluster-manifest.ts';
@@ -38,7 +39,10 @@ export const calico = defineRole({
           const state = requireState(result ?? (await context.read(calicoStateProbe(api))));
           const kept = { ...settings, ...selectSettings(vars, state) };
           const running = await prepareChange(context, api, state, kept);
-          return (documents) => calicoObjects(documents, { ...kept, ...running });
+          return {
+            objects: (documents) => calicoObjects(documents, { ...kept, ...running }),
+            finish: () => removeUnusedTypha(context, api, state, kept),
+          };
         },
       },
     });

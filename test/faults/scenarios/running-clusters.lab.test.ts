@@ -1,7 +1,7 @@
 /* evidence
 needs: own hosts
 keepsDefaultCluster: false
-covers: [cluster/features/running-defaults.ts]
+covers: [cluster/features/running-defaults.ts, kube/calico/typha-removal.ts]
 proves:
   Clusters of the previous release keep running with the current defaults: cluster with stubs
 */
@@ -140,7 +140,26 @@ const upgradeCluster = (earlier: EarlierProject): Step => ({
   },
 });
 
+const leaveTypha: Step = {
+  title: 'the variant plain deletes Typha, as --check says',
+  run(cluster) {
+    const listTypha = () => cluster.kubectl('-n kube-system get deployments,services,pdb -o name').match(/.*typha/g);
+    expect(listTypha()).toHaveLength(3);
+    // The stub of Calico has one manifest, which the hosts already have.
+    const manifests = Object.entries(overrides.checksums).filter(([key]) => key.startsWith('calico-typha-'));
+    const checksums = Object.fromEntries(manifests.map(([key, sum]) => [key.replace('-typha', ''), sum]));
+    addVars({ calico: { variant: 'plain' }, checksums });
+
+    const deletion = expect.stringContaining('delete Typha');
+    expect(changed(cluster.run('site', '--check'))).toContainEqual(deletion);
+    expect(listTypha()).toHaveLength(3);
+    expect(changed(cluster.run('site'))).toContainEqual(deletion);
+    expect(listTypha()).toBeNull();
+  },
+};
+
 describe.each(Object.entries(earlierProjects))('a project %s', (_, earlier) => {
   const steps = [buildWithRelease, restartNothing, joinWorker, upgradeCluster].map((step) => step(earlier));
-  scenario(inProject, { shape: built, version: kubernetes.previousPatch }, steps);
+  const usesCalico = overrides.network === undefined;
+  scenario(inProject, { shape: built, version: kubernetes.previousPatch }, usesCalico ? [...steps, leaveTypha] : steps);
 });

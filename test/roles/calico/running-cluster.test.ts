@@ -30,6 +30,8 @@ interface Running {
   readonly typha?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly policies?: string;
+  /** The pods of calico-node, as rows of name, deletion time and names of variables. */
+  readonly clients?: string;
   /** Replaces the output of the state probe. */
   readonly output?: string;
   /** The manifest on the control-plane nodes. */
@@ -67,6 +69,7 @@ function fakeCluster(running: Running) {
       'admin-policies': running.policies ?? '',
       'calico-images': (_, script) => (script.includes(sha256Of(text)) ? text : ''),
       'file-content': text,
+      'typha-clients': running.clients ?? '',
       'plugin-workloads': '',
       'addon-records': '',
       'cluster-versions': { nodes: 'wn01|True|10.0.0.100|v1.33.4' },
@@ -183,12 +186,59 @@ test.each<[Vars, number]>([
   expect(notes).toEqual(Array(count).fill(expect.stringContaining('Typha gets 1')));
 });
 
-test.each([
-  ['plain', 1],
-  ['typha', 0],
-] as const)('an installed Typha with variant %s gives %i notes', async (variant, count) => {
-  const { notes } = await install({ output: '{"items":[{"kind":"Service"}]}\n' }, { variant });
-  expect(notes).toEqual(Array(count).fill(expect.stringContaining('Typha is still installed')));
+describe('an installed Typha', () => {
+  const own = { 'konverge/wish': 'digest' };
+  const withTypha = (annotations: object, running: Running = {}): Running => ({
+    ...running,
+    output: `${stateOutput(running)}\n${JSON.stringify({ kind: 'Service', metadata: { annotations } })}`,
+  });
+  const namesOf = (changes: readonly { name: string }[]) => changes.map(({ name }) => name);
+  const deletion = 'command delete Typha';
+
+  test.each<[string, Running, Vars]>([
+    ['the variant plain', {}, { variant: 'plain' }],
+    ['an unset variant, if calico-config has left it', { typha: 'none' }, {}],
+    [
+      'a former client that is terminating',
+      { clients: 'calico-node-a,2027-01-01,FELIX_TYPHAADDR' },
+      { variant: 'plain' },
+    ],
+  ])('is deleted after the rollout of calico-node with %s', async (_, running, vars) => {
+    const { appliedChanges, notes } = await install(withTypha(own, running), vars);
+    expect(namesOf(appliedChanges).slice(-3)).toEqual([
+      'manifest calico',
+      expect.stringContaining('rolled out'),
+      deletion,
+    ]);
+    expect(notes).toEqual([]);
+  });
+
+  test.each<[string, Running, Vars, readonly string[]]>([
+    ['with the variant typha', withTypha(own), { variant: 'typha' }, []],
+    ['while the variant is unset', withTypha(own), {}, []],
+    ['if it is not from konverge', withTypha({}), { variant: 'plain' }, ['did not install it']],
+    [
+      'while a pod uses it',
+      withTypha(own, { clients: 'calico-node-a,,IP\ncalico-node-b,,IP FELIX_TYPHAK8SSERVICENAME CLUSTER_TYPE\n' }),
+      { variant: 'plain' },
+      ['uses it: calico-node-b'],
+    ],
+  ])('stays %s', async (_, running, vars, texts) => {
+    const { appliedChanges, notes } = await install(running, vars);
+    expect(namesOf(appliedChanges)).not.toContain(deletion);
+    expect(notes).toEqual(texts.map((text) => expect.stringContaining(text)));
+  });
+
+  test.each([
+    ['is on the host', labManifest.text],
+    ['has yet to be downloaded', 'another manifest'],
+  ])('--check lists its deletion if the manifest %s', async (_, text) => {
+    const running = withTypha(own, { text, clients: 'calico-node-a,,FELIX_TYPHAK8SSERVICENAME' });
+    const step = calico({ ...release(), podSubnet, variant: 'plain' });
+    expect(JSON.stringify(await fakeCluster(running).run(step, 'mn01', { check: true }))).toContain(
+      'delete the Deployment calico-typha',
+    );
+  });
 });
 
 const registries = { imageRegistry: 'quay.io/calico', formerRegistry: 'docker.io/calico' };

@@ -1,4 +1,4 @@
-import { removeTyphaCommand, selectSettings } from '../../../../kube/calico/settings.ts';
+import { selectSettings } from '../../../../kube/calico/settings.ts';
 import { type CalicoState, calicoStateProbe, type FailedRead } from '../../../../kube/calico/state.ts';
 import { isWritten } from '../../../core/fields.ts';
 import type { RunningDefault } from '../../../core/running-defaults.ts';
@@ -24,6 +24,8 @@ export const calicoDefault: RunningDefault<CalicoState | FailedRead> = {
   },
 };
 
+const deleteTypha = 'kubectl -n kube-system delete deployment,service,pdb calico-typha --ignore-not-found';
+
 const exposure = "Calico's Typha has no TLS, so any client of port 5473 can read the policies, Services and pod labels";
 
 /** Warns about a Typha that the vars do not ask for. `hosts` have the decided vars, and `pods` run in kube-system. */
@@ -36,7 +38,7 @@ export function typhaFindings(
   const { calico } = vars;
 
   if (calico.variant === 'plain' && pods.some(({ name }) => name.startsWith('calico-typha-'))) {
-    const fix = `run npx konverge site, so that calico-node no longer uses it, and then ${removeTyphaCommand}`;
+    const fix = `run npx konverge site, which deletes it; if konverge did not install it, then run ${deleteTypha}`;
     return [createFinding('warning', 'pod', `Typha still runs, but the vars do not ask for it. ${exposure}`, { fix })];
   }
 

@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import { calicoPorts, calicoWorkloads, minimumIpv6Mtu } from '../../../../kube/calico/network.ts';
 import { calicoSettings, defaultTyphaReplicas } from '../../../../kube/calico/vars.ts';
 import { listReleasePlugins } from '../../../../kube/network/cni-plugins.ts';
-import { fields, type HostView, type Problem } from '../../../../lib/index.ts';
+import type { HostView, Problem } from '../../../../lib/index.ts';
 import {
   abbreviateNames,
   ipFamily,
@@ -29,7 +29,6 @@ export const calicoVar = calicoSettings
       .unwrap()
       .optional()
       .meta({ ...replicas.meta(), default: defaultTyphaReplicas }),
-    timeout: fields.seconds.default(600).describe('seconds to wait for Calico without any progress'),
   })
   .transform((input) =>
     withWrittenKeys(
@@ -79,9 +78,8 @@ const usesNftables = (vars: CalicoVars): boolean =>
   isAtLeast(vars.versions.calico, firstCalicoWithNftables);
 
 export function buildCalicoVars({ vars }: HostView<CalicoVars & AdmissionVars>) {
-  const { timeout: _timeout, ...settings } = vars.calico;
   return {
-    ...settings,
+    ...vars.calico,
     ...(isWritten(vars.calico, 'typhaReplicas') === true && { noteCappedReplicas: true }),
     ...(kubeProxyMode(vars) === 'nftables' && { nftables: usesNftables(vars) }),
     ...buildReleaseVars(vars),

@@ -144,11 +144,20 @@ function readJson(path: string): { readonly text: string; readonly json: unknown
 }
 
 /** Other defaults do not count, because the changes that they cause are compared with the plan. */
-function hasPlannedVars({ salt, ...plan }: Plan, host: HostView, givenVars: GivenVars | undefined): boolean {
-  const isPlanned = (vars: unknown): boolean => getOwn(plan.vars, host.name) === fingerprint(salt, vars);
-  if (isPlanned(host.vars)) return true;
-  if (plan.givenVars === undefined) return listFormerVars(host.vars).some(isPlanned);
-  return givenVars !== undefined && getOwn(plan.givenVars, host.name) === fingerprintGiven(salt, host, givenVars);
+function matchPlannedVars({ salt, ...plan }: Plan, givenVars: GivenVars | undefined): (host: HostView) => boolean {
+  // There are thousands of former vars to try, so hosts with equal vars share the result.
+  const matchesFormer = new Map<string, boolean>();
+
+  return (host) => {
+    const [planned, current] = [getOwn(plan.vars, host.name), fingerprint(salt, host.vars)];
+    if (planned === current) return true;
+    if (plan.givenVars === undefined) {
+      return matchesFormer.getOrInsertComputed(`${planned} ${current}`, () =>
+        listFormerVars(host.vars).some((vars) => fingerprint(salt, vars) === planned),
+      );
+    }
+    return givenVars !== undefined && getOwn(plan.givenVars, host.name) === fingerprintGiven(salt, host, givenVars);
+  };
 }
 
 /** @throws BadInput if the plan has hosts that the inventory lacks */
@@ -164,7 +173,8 @@ export function assertPlanHostsExist({ vars }: Plan, inventory: readonly Pick<Ho
 /** @throws BadInput if the hosts, or the vars that the user has set for them, differ from those in the plan */
 export function assertPlanVarsMatch(plan: Plan, hosts: readonly HostView[], givenVars?: GivenVars): void {
   const { vars, konverge } = plan;
-  const changed = hosts.filter((host) => !hasPlannedVars(plan, host, givenVars)).map((host) => host.name);
+  const hasPlannedVars = matchPlannedVars(plan, givenVars);
+  const changed = hosts.filter((host) => !hasPlannedVars(host)).map((host) => host.name);
   const removed = Object.keys(vars).filter((name) => !hosts.some((host) => host.name === name));
   if (changed.length + removed.length === 0) return;
   const message = `the vars of ${[...changed, ...removed].join(', ')} have changed since the plan was created`;

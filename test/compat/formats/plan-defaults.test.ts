@@ -28,6 +28,13 @@ describe.each(['982a50a9', '2bd74bb0'])('a cluster plan of %s', (release) => {
     expect(() => assertPlanVarsMatch(plan, hosts)).not.toThrow();
   });
 
+  test('tells hosts with the planned vars from others, and tries equal vars once', async () => {
+    const [[same], [other]] = await Promise.all([loadHosts(''), loadHosts('kernelModules: [ip_vs]')]);
+    const hosts = Array.from({ length: 500 }, (_, i) => ({ ...(i === 7 ? other : same), name: `node${i}` }));
+    const vars = Object.fromEntries(hosts.map(({ name }) => [name, plan.vars.cp1]));
+    expect(() => assertPlanVarsMatch({ ...plan, vars }, hosts)).toThrow('the vars of node7 have changed');
+  });
+
   test.each(['kernelModules: [ip_vs]', 'verify: { standaloneSeconds: 21 }', 'verify: { seconds: 21 }'])(
     'is refused after adding %s',
     async (yaml) => {

@@ -47,6 +47,6 @@ export function waitForPlugin(
       await wait.apply(host, state, prior);
     },
   };
-  const predicted = rolledPastDownNodes({ namespace, names: listNames('daemonset/'), seconds, check }, api);
-  return check ? [predicted, withDeployments] : [withDeployments];
+  // The counts that the wait reads can hide an outdated pod, because a Pending one on a Node that is down is updated.
+  return [rolledPastDownNodes({ namespace, names: listNames('daemonset/'), seconds, check }, api), withDeployments];
 }

@@ -26,7 +26,40 @@ const update = (kind: string, name: string) =>
 const expectPods = (app: string, ...expected: readonly string[]) =>
   expect.poll(() => cluster.describePods(app), { timeout: 90_000, interval: 200 }).toEqual(expected);
 const everywhere = (image: string) => ['dead', 'up1', 'up2'].map((node) => `${node} ${image} Running`);
+const counts = '{.status.updatedNumberScheduled} updated, {.status.numberAvailable} available';
 const pastDeadNode = ['dead old Terminating', 'up1 new Running', 'up2 new Running'];
+
+async function ensurePlugin(workloads: readonly string[]): Promise<void> {
+  const [api, environment] = [addressOf(cluster.server), await withKubectl(cluster.server)];
+  for (const resource of waitForPlugin(networkReadyVars.parse({ workloads, timeout: 60 }), api, new Set())) {
+    const state = resource.probe.parse((await runOn('dash', resource.probe.script, environment)).stdout);
+    if (resource.diff(state).length > 0) await resource.apply(localWriter('dash', environment), state, noPriorChanges);
+  }
+}
+
+test('the last outdated pod is replaced if the pod of a dead Node counts as updated', { timeout }, async () => {
+  // As calico-node: without a grace period, a dead Node gets its new pod at once.
+  const object = (image: string) => {
+    const daemonSet = workload('DaemonSet', 'router', image);
+    Object.assign(daemonSet.spec.template.spec, { terminationGracePeriodSeconds: 0 });
+    return daemonSet;
+  };
+  await cluster.server.call('POST', pathOf('DaemonSet'), object('old'));
+  await expectPods('router', ...everywhere('old'));
+  await cluster.setNode('dead', false);
+  await cluster.server.call('PATCH', `${pathOf('DaemonSet')}/router`, object('new'));
+  await expectPods('router', 'dead new Pending', 'up1 old Running', 'up2 old Running');
+  // An interrupted run has replaced one pod.
+  await cluster.server.kubectl(
+    '-n kube-system delete pods -l app=router --field-selector spec.nodeName=up1'.split(' '),
+  );
+  const readCounts = () =>
+    cluster.server.kubectl(['-n', 'kube-system', 'get', 'ds/router', '-o', `jsonpath=${counts}`]);
+  await expect.poll(readCounts, { timeout: 90_000, interval: 200 }).toBe('2 updated, 2 available');
+
+  await ensurePlugin(['daemonset/router']);
+  expect(await cluster.describePods('router')).toEqual(['dead new Pending', 'up1 new Running', 'up2 new Running']);
+});
 
 test('a network plugin rolls out past a dead Node, which catches up when it returns', { timeout }, async () => {
   const deployments = ['controllers', 'operator', 'typha'];
@@ -56,8 +89,7 @@ test('a network plugin rolls out past a dead Node, which catches up when it retu
   await expect(finishRollouts(access, stateful)).rejects.toThrow(/strategy Recreate.* on dead, which is down/);
 
   const workloads = ['daemonset/agent', ...deployments.map((name) => `deployment/${name}`)];
-  for (const wait of waitForPlugin(networkReadyVars.parse({ workloads, timeout: 60 }), api, new Set()))
-    await wait.apply(localWriter('dash', environment), { satisfied: false }, noPriorChanges);
+  await ensurePlugin(workloads);
   expect(await Promise.all(['agent', ...deployments].map(cluster.describePods))).toEqual([
     pastDeadNode,
     ['dead old Terminating', 'up1 new Running'],

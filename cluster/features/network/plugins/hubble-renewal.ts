@@ -1,8 +1,9 @@
 // Hubble Relay stops working when its certificates expire, and by default Cilium's chart issues them only once.
 
 import { defineProbeKubectl } from '../../../../kube/api/kubectl.ts';
+import { findHealthyControlPlane } from '../../../../kube/control-plane/nodes.ts';
 import { adminConf } from '../../../../kube/paths.ts';
-import { type Probe, type Step, sh, type VarsPatch } from '../../../../lib/index.ts';
+import { type Context, type Probe, refused, type Step, sh, type VarsPatch } from '../../../../lib/index.ts';
 import { isAtLeast, named, withDecidedVars } from '../../../../lib/internal.ts';
 import { getBundleUrl } from '../../../core/mirrors.ts';
 import type { RunningDefault } from '../../../core/running-defaults.ts';
@@ -65,6 +66,19 @@ export const hubbleRenewalDefault: RunningDefault<Issuer> = {
   },
 };
 
+/** @throws Refused if the node that installs Cilium gets no answer, because the release could lose its CronJob */
+async function readIssuer(context: Context, vars: ClusterVars): Promise<Issuer> {
+  const { name, address } = context.host;
+  const issuer = await context.read<Issuer>({ ...issuerProbe({ address, vars }), assumed: 'helm' });
+  if (issuer !== undefined || context.check) return issuer;
+
+  const access = { controlPlaneGroup: 'controlPlane', apiPort: vars.cluster.apiPort };
+  if ((await findHealthyControlPlane(context, access))?.host.name !== name) return undefined;
+  throw refused("cannot read from the API server whether Cilium has a CronJob for Hubble's certificates", {
+    fix: 'check that `kubectl -n kube-system get daemonsets,cronjobs` works on this node, then run again',
+  });
+}
+
 /** Makes the step that installs Cilium take the default when it runs, because the run may have started without an API server. */
 export const withHubbleRenewal = (step: Step<ClusterVars>): Step<ClusterVars> =>
   withPrepare(step, (host, inventory, isSelected) => {
@@ -73,8 +87,7 @@ export const withHubbleRenewal = (step: Step<ClusterVars>): Step<ClusterVars> =>
     return {
       ...asGiven,
       async run(context) {
-        const probe = issuerProbe({ address: context.host.address, vars: host.vars });
-        const issuer = await context.read<Issuer>({ ...probe, assumed: 'helm' });
+        const issuer = await readIssuer(context, host.vars);
         const patches = needsCronJob(host, issuer) ? [withCronJob] : [];
         const [decided = host] = withDecidedVars([host], new Map([[host.name, patches]]));
         await step.prepare(decided, inventory, isSelected).run(context);

@@ -9,7 +9,8 @@ import { keepInstalled } from '../../../../cluster/features/upgrade/keep-install
 import { type ClusterVars, clusterVars } from '../../../../cluster/vars.ts';
 import { fakeHosts } from '../../../../entries/testing.ts';
 import { tasks } from '../../../../lib/index.ts';
-import { probeName } from '../../../support/named-probes.ts';
+import { kubeadmStateOutput, stateOutputs } from '../../../support/kubernetes-hosts.ts';
+import { answerByName, probeName } from '../../../support/named-probes.ts';
 
 const relay = { relay: { enabled: true } };
 const withRelay = { values: { hubble: relay } };
@@ -35,14 +36,19 @@ test.each<[string, object, HostState, string, boolean]>([
 });
 
 /** Runs a stub of Cilium's step with vars that the observation has left undecided, and returns the values that it got. */
-async function installUndecided(cilium: object, output: string): Promise<string> {
+async function installUndecided(
+  cilium: object,
+  output: string,
+  state = kubeadmStateOutput.controlPlane,
+): Promise<string> {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, network: { plugin: 'cilium', cilium } });
   const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
   let values = '';
   const stub = tasks<ClusterVars>('cilium', async (_, { network }) => {
     values = JSON.stringify(network.cilium?.values);
   });
-  await fakeHosts({ hosts: [host], answer: () => output }).run(keepInstalled(withHubbleRenewal(stub)), host.name);
+  const answer = answerByName({ ...stateOutputs(state), 'hubble-issuer': output });
+  await fakeHosts({ hosts: [host], answer }).run(keepInstalled(withHubbleRenewal(stub)), host.name);
   return values;
 }
 
@@ -58,6 +64,11 @@ test.each([
 ])('a run that has started without an API server decides for %s', async (_, cilium, output, expected) => {
   const values = await installUndecided(cilium, output);
   expect([values.includes('relay'), values.includes('cronJob')]).toEqual([true, expected]);
+});
+
+test('no answer fails only the node that would install Cilium', async () => {
+  await expect(installUndecided(withRelay, '')).rejects.toThrow('whether Cilium has a CronJob');
+  expect(await installUndecided(withRelay, '', '')).toContain('relay');
 });
 
 test('the step of the playbooks asks for the issuer', async () => {

@@ -3,21 +3,36 @@
 import { type Context, command, type Probe, type Resource, sh } from '../../lib/index.ts';
 import { abbreviateNames } from '../../lib/internal.ts';
 import { type ApiServer, apiProbe, defineKubectl } from '../api/kubectl.ts';
-import { findStalledFaults, listStalledNodes } from '../diagnosis/earlier-faults.ts';
+import { findStalledFaults, limitWait, listStalledNodes } from '../diagnosis/earlier-faults.ts';
 import { waitForPlugin } from '../network/rollout.ts';
 import type { CalicoState } from './state.ts';
 import type { CalicoVars } from './vars.ts';
 
-const podRows =
-  'jsonpath={range .items[*]}{.metadata.name},{.metadata.deletionTimestamp},{.spec.containers[*].env[*].name}{"\\n"}{end}';
+const printRows = (spec: string): string =>
+  `jsonpath={range .items[*]}{.kind}/{.metadata.name},{.metadata.deletionTimestamp},{${spec}.containers[*].env[*].name}{"\\n"}{end}`;
 
-/** Lists the pods of calico-node that connect to Typha. One that is terminating may be on a Node that is down. */
-const clientsProbe = (api: ApiServer): Probe<readonly string[]> =>
-  apiProbe('typha-clients', api, sh`k -n kube-system get pods -l k8s-app=calico-node -o ${podRows}`, (text) =>
-    text.split('\n').flatMap((row) => /^([^,]+),,.*\bFELIX_TYPHA(?:K8SSERVICENAME|ADDR)\b/.exec(row)?.[1] ?? []),
-  );
+/** What has a variable that directs calico-node to Typha. */
+interface Clients {
+  /** Such a variable of the DaemonSet. An apply does not remove one that another field manager has set too. */
+  readonly variable: string | undefined;
+  /** Terminating pods do not count, because their Node may be down. */
+  readonly pods: readonly string[];
+}
 
-/** `calicoStateProbe` finds Typha by its Service, so an interrupted run must leave that. */
+const listClients = sh`k -n kube-system get daemonsets --field-selector metadata.name=calico-node -o ${printRows('.spec.template.spec')} &&
+  k -n kube-system get pods -l k8s-app=calico-node -o ${printRows('.spec')}`;
+
+function parseClients(text: string): Clients {
+  const rows = [...text.matchAll(/^(\w+)\/([^,]+),,.*\b(FELIX_TYPHA(?:K8SSERVICENAME|ADDR))\b/gm)];
+  return {
+    variable: rows.find(([, kind]) => kind === 'DaemonSet')?.[3],
+    pods: rows.flatMap(([, kind, name = '']) => (kind === 'Pod' ? [name] : [])),
+  };
+}
+
+const clientsProbe = (api: ApiServer): Probe<Clients> => apiProbe('typha-clients', api, listClients, parseClients);
+
+/** The Service is deleted last, because `calicoStateProbe` finds Typha by it. */
 const typhaDeleted = (api: ApiServer): Resource<unknown> =>
   command('delete Typha', {
     changes: ['PodDisruptionBudget', 'Deployment', 'Service'].map((kind) => ({
@@ -30,29 +45,35 @@ k -n kube-system delete poddisruptionbudget,deployment calico-typha --ignore-not
   k -n kube-system delete service calico-typha --ignore-not-found`,
   });
 
-/** Call it after the manifest is applied. `state` is from before that. */
-export async function removeUnusedTypha(
-  context: Context,
-  api: ApiServer,
-  { typha }: Pick<CalicoState, 'typha'>,
-  { variant, timeout }: Pick<CalicoVars, 'variant' | 'timeout'>,
-): Promise<void> {
-  if (variant !== 'plain' || typha === undefined) return;
-  if (typha === 'foreign') {
-    context.note('calico.variant is plain, but the cluster has a Typha. It stays, because konverge did not install it');
-    return;
-  }
-
-  await findStalledFaults(context, api);
+/** Waits until calico-node has rolled out, and returns the pods that still use Typha. */
+async function replaceClients(context: Context, api: ApiServer, seconds: number): Promise<readonly string[]> {
+  const timeout = limitWait(await findStalledFaults(context, api), seconds);
   const down = new Set([...context.failedHosts, ...listStalledNodes()]);
   const rollout = { workloads: ['daemonset/calico-node'], namespace: 'kube-system', timeout };
   await context.ensure(...waitForPlugin(rollout, api, down, context.check));
 
-  // Under `--check`, the pods are those that the rollout will replace.
-  const clients = context.check ? [] : await context.read(clientsProbe(api));
-  if (clients.length === 0) await context.ensure(typhaDeleted(api));
-  else
-    context.note(
-      `Typha stays while calico-node uses it: ${abbreviateNames(clients)}. Run again once these pods are replaced`,
-    );
+  return context.check ? [] : (await context.read(clientsProbe(api))).pods;
+}
+
+/** Call it after the manifest is applied. `state` is from before that. */
+export async function removeUnusedTypha(
+  context: Context,
+  api: ApiServer,
+  { typha, usesTypha }: Pick<CalicoState, 'typha' | 'usesTypha'>,
+  { variant, timeout }: Pick<CalicoVars, 'variant' | 'timeout'>,
+): Promise<void> {
+  if (variant !== 'plain' || typha === undefined) return;
+  const keep = (reason: string): void => context.note(`calico.variant is plain, but Typha stays, because ${reason}`);
+  if (typha === 'foreign') return keep('konverge did not install it');
+
+  const { variable, pods } = await context.read(clientsProbe(api));
+  const isOnlyPlanned = context.check && usesTypha;
+  if (variable !== undefined && !isOnlyPlanned) {
+    const unset = `kubectl -n kube-system set env daemonset/calico-node ${variable}-`;
+    return keep(`another field manager has set ${variable}: run ${unset}, and then run again`);
+  }
+
+  const remaining = pods.length === 0 ? [] : await replaceClients(context, api, timeout);
+  if (remaining.length > 0) return keep(`pods use it: ${abbreviateNames(remaining)}. Run again once they are replaced`);
+  await context.ensure(typhaDeleted(api));
 }

@@ -30,8 +30,8 @@ interface Running {
   readonly typha?: string;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly policies?: string;
-  /** The pods of calico-node, as rows of name, deletion time and names of variables. */
-  readonly clients?: string;
+  /** The outputs of the probe typha-clients in turn. The last one repeats. */
+  readonly clients?: readonly string[];
   /** Replaces the output of the state probe. */
   readonly output?: string;
   /** The manifest on the control-plane nodes. */
@@ -61,6 +61,7 @@ const release = (text = labManifest.text, version: string = labManifest.version)
 
 function fakeCluster(running: Running) {
   const { text = labManifest.text } = running;
+  const clients = [...(running.clients ?? [''])];
   return fakeHosts({
     hosts: inventory,
     answer: answerBeforeChanges({
@@ -69,7 +70,7 @@ function fakeCluster(running: Running) {
       'admin-policies': running.policies ?? '',
       'calico-images': (_, script) => (script.includes(sha256Of(text)) ? text : ''),
       'file-content': text,
-      'typha-clients': running.clients ?? '',
+      'typha-clients': () => (clients.length > 1 ? clients.shift() : clients[0]),
       'plugin-workloads': '',
       'addon-records': '',
       'cluster-versions': { nodes: 'wn01|True|10.0.0.100|v1.33.4' },
@@ -195,33 +196,35 @@ describe('an installed Typha', () => {
   const namesOf = (changes: readonly { name: string }[]) => changes.map(({ name }) => name);
   const deletion = 'command delete Typha';
 
+  const oldPod = 'Pod/calico-node-a,,IP FELIX_TYPHAK8SSERVICENAME CLUSTER_TYPE\n';
+  const oldDaemonSet = 'DaemonSet/calico-node,,FELIX_TYPHAK8SSERVICENAME IP\n';
+
+  test('is deleted after the rollout of calico-node', async () => {
+    const running = withTypha(own, { clients: [oldPod, 'Pod/calico-node-b,,IP\n'] });
+    const { appliedChanges, notes } = await install(running, { variant: 'plain' });
+    const expected = ['manifest calico', expect.stringContaining('rolled out'), deletion];
+    expect([namesOf(appliedChanges).slice(-3), notes]).toEqual([expected, []]);
+  });
+
   test.each<[string, Running, Vars]>([
-    ['the variant plain', {}, { variant: 'plain' }],
-    ['an unset variant, if calico-config has left it', { typha: 'none' }, {}],
-    [
-      'a former client that is terminating',
-      { clients: 'calico-node-a,2027-01-01,FELIX_TYPHAADDR' },
-      { variant: 'plain' },
-    ],
-  ])('is deleted after the rollout of calico-node with %s', async (_, running, vars) => {
+    ['no pod uses it', { typha: 'none' }, { variant: 'plain' }],
+    ['the variant is unset, and calico-config has left it', { typha: 'none' }, {}],
+    ['its last client is terminating', { clients: [oldPod.replace(',,', ',2027-01-01,')] }, { variant: 'plain' }],
+  ])('is deleted without a wait if %s', async (_, running, vars) => {
     const { appliedChanges, notes } = await install(withTypha(own, running), vars);
-    expect(namesOf(appliedChanges).slice(-3)).toEqual([
-      'manifest calico',
-      expect.stringContaining('rolled out'),
-      deletion,
-    ]);
-    expect(notes).toEqual([]);
+    expect([namesOf(appliedChanges).slice(-2), notes]).toEqual([['manifest calico', deletion], []]);
   });
 
   test.each<[string, Running, Vars, readonly string[]]>([
     ['with the variant typha', withTypha(own), { variant: 'typha' }, []],
     ['while the variant is unset', withTypha(own), {}, []],
     ['if it is not from konverge', withTypha({}), { variant: 'plain' }, ['did not install it']],
+    ['while a pod uses it', withTypha(own, { clients: [oldPod] }), { variant: 'plain' }, ['use it: calico-node-a']],
     [
-      'while a pod uses it',
-      withTypha(own, { clients: 'calico-node-a,,IP\ncalico-node-b,,IP FELIX_TYPHAK8SSERVICENAME CLUSTER_TYPE\n' }),
+      'if the DaemonSet keeps its variable',
+      withTypha(own, { clients: [oldDaemonSet + oldPod] }),
       { variant: 'plain' },
-      ['uses it: calico-node-b'],
+      ['set env daemonset/calico-node FELIX_TYPHAK8SSERVICENAME-'],
     ],
   ])('stays %s', async (_, running, vars, texts) => {
     const { appliedChanges, notes } = await install(running, vars);
@@ -229,15 +232,15 @@ describe('an installed Typha', () => {
     expect(notes).toEqual(texts.map((text) => expect.stringContaining(text)));
   });
 
-  test.each([
-    ['is on the host', labManifest.text],
-    ['has yet to be downloaded', 'another manifest'],
-  ])('--check lists its deletion if the manifest %s', async (_, text) => {
-    const running = withTypha(own, { text, clients: 'calico-node-a,,FELIX_TYPHAK8SSERVICENAME' });
+  test.each<[string, Running, boolean]>([
+    ['the manifest is on the host', {}, true],
+    ['the manifest has yet to be downloaded', { text: 'another manifest' }, true],
+    ['an earlier run has left the variable of another manager', { typha: 'none' }, false],
+  ])('--check predicts its deletion correctly if %s', async (_, given, expected) => {
+    const running = withTypha(own, { ...given, clients: [oldDaemonSet + oldPod] });
     const step = calico({ ...release(), podSubnet, variant: 'plain' });
-    expect(JSON.stringify(await fakeCluster(running).run(step, 'mn01', { check: true }))).toContain(
-      'delete the Deployment calico-typha',
-    );
+    const result = await fakeCluster(running).run(step, 'mn01', { check: true });
+    expect(JSON.stringify(result).includes('delete the Deployment calico-typha')).toBe(expected);
   });
 });
 

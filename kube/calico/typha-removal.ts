@@ -67,8 +67,9 @@ export async function removeUnusedTypha(
   if (typha === 'foreign') return keep('konverge did not install it');
 
   const { variable, pods } = await context.read(clientsProbe(api));
-  const isOnlyPlanned = context.check && usesTypha;
-  if (variable !== undefined && !isOnlyPlanned) {
+  // Under `--check`, the manifest has not removed the variable yet.
+  const isRemovalPlanned = context.check && usesTypha;
+  if (variable !== undefined && !isRemovalPlanned) {
     const unset = `kubectl -n kube-system set env daemonset/calico-node ${variable}-`;
     return keep(`another field manager has set ${variable}: run ${unset}, and then run again`);
   }

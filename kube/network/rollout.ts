@@ -48,5 +48,6 @@ export function waitForPlugin(
     },
   };
   // The counts that the wait reads can hide an outdated pod, because a Pending one on a Node that is down is updated.
-  return [rolledPastDownNodes({ namespace, names: listNames('daemonset/'), seconds, check }, api), withDeployments];
+  const daemonSets = { namespace, names: listNames('daemonset/'), seconds, check };
+  return daemonSets.names.length === 0 ? [withDeployments] : [rolledPastDownNodes(daemonSets, api), withDeployments];
 }

@@ -38,7 +38,7 @@ export function typhaFindings(
   const { calico } = vars;
 
   if (calico.variant === 'plain' && pods.some(({ name }) => name.startsWith('calico-typha-'))) {
-    const fix = `run npx konverge site; if it does not delete Typha although no pod uses it, run ${deleteTypha}`;
+    const fix = `run npx konverge site; if Typha stays, follow its note, or run ${deleteTypha} once calico-node has rolled out`;
     return [createFinding('warning', 'pod', `Typha still runs, but the vars do not ask for it. ${exposure}`, { fix })];
   }
 

@@ -1,7 +1,7 @@
 // Hubble Relay stops working when its certificates expire, and by default Cilium's chart issues them only once.
 
+import { recordsProbeOnInstaller } from '../../../../kube/addons/installer.ts';
 import { defineProbeKubectl } from '../../../../kube/api/kubectl.ts';
-import { findHealthyControlPlane } from '../../../../kube/control-plane/nodes.ts';
 import { adminConf } from '../../../../kube/paths.ts';
 import { type Context, type Probe, refused, type Step, sh, type VarsPatch } from '../../../../lib/index.ts';
 import { isAtLeast, named, withDecidedVars } from '../../../../lib/internal.ts';
@@ -68,12 +68,13 @@ export const hubbleRenewalDefault: RunningDefault<Issuer> = {
 
 /** @throws Refused if the node that installs Cilium gets no answer, because the release could lose its CronJob */
 async function readIssuer(context: Context, vars: ClusterVars): Promise<Issuer> {
-  const { name, address } = context.host;
+  const { address } = context.host;
   const issuer = await context.read<Issuer>({ ...issuerProbe({ address, vars }), assumed: 'helm' });
   if (issuer !== undefined || context.check) return issuer;
 
   const access = { controlPlaneGroup: 'controlPlane', apiPort: vars.cluster.apiPort };
-  if ((await findHealthyControlPlane(context, access))?.host.name !== name) return undefined;
+  const isInstaller = (await recordsProbeOnInstaller(context, access)) !== undefined;
+  if (!isInstaller) return undefined;
   throw refused("cannot read from the API server whether Cilium has a CronJob for Hubble's certificates", {
     fix: 'check that `kubectl -n kube-system get daemonsets,cronjobs` works on this node, then run again',
   });

@@ -36,19 +36,15 @@ test.each<[string, object, HostState, string, boolean]>([
 });
 
 /** Runs a stub of Cilium's step with vars that the observation has left undecided, and returns the values that it got. */
-async function installUndecided(
-  cilium: object,
-  output: string,
-  state = kubeadmStateOutput.controlPlane,
-): Promise<string> {
+async function installUndecided(cilium: object, output: string, on = 'mn01', failedHosts: string[] = []) {
   const vars = clusterVars.parse({ versions: { kubernetes: '1.34.3' }, network: { plugin: 'cilium', cilium } });
-  const host = { name: 'mn01', address: '10.0.0.1', groups: ['controlPlane'], vars };
+  const hosts = [1, 2].map((n) => ({ name: `mn0${n}`, address: `10.0.0.${n}`, groups: ['controlPlane'], vars }));
   let values = '';
   const stub = tasks<ClusterVars>('cilium', async (_, { network }) => {
     values = JSON.stringify(network.cilium?.values);
   });
-  const answer = answerByName({ ...stateOutputs(state), 'hubble-issuer': output });
-  await fakeHosts({ hosts: [host], answer }).run(keepInstalled(withHubbleRenewal(stub)), host.name);
+  const answer = answerByName({ ...stateOutputs(kubeadmStateOutput.controlPlane), 'hubble-issuer': output });
+  await fakeHosts({ hosts, answer }).run(keepInstalled(withHubbleRenewal(stub)), on, { failedHosts });
   return values;
 }
 
@@ -68,7 +64,8 @@ test.each([
 
 test('no answer fails only the node that would install Cilium', async () => {
   await expect(installUndecided(withRelay, '')).rejects.toThrow('whether Cilium has a CronJob');
-  expect(await installUndecided(withRelay, '', '')).toContain('relay');
+  expect(await installUndecided(withRelay, '', 'mn02')).toContain('relay');
+  await expect(installUndecided(withRelay, '', 'mn02', ['mn01'])).rejects.toThrow('whether Cilium has a CronJob');
 });
 
 test('the step of the playbooks asks for the issuer', async () => {

@@ -150,7 +150,8 @@ test('--resume counts the packages of a completed role as its own, like the run 
   await run(steps);
   const { events } = await run(steps, '--resume');
   expect(JSON.stringify(events)).toContain('1 role already completed');
-  expect(declared).toEqual(Array(2).fill(['base wall false', 'uninstall wall true']));
+  const both = ['base wall false', 'uninstall wall true'];
+  expect(declared).toEqual([both, both]);
 });
 
 test('skipped roles change and report nothing, even if they are broken', async () => {

@@ -77,7 +77,7 @@ async function passedVars(): Promise<ReadonlyMap<string, ReadonlySet<string>>> {
 
 /** Vars that a playbook sets itself: group names, and the options of single playbooks. */
 const setByPlaybook =
-  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step)$|^sysctl: name$|^restore(-member)?: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$|^verify: (skippedHosts|managedPodsOnly)$/;
+  /Group$|: (upgrade|before|renewBelow|force|forceRenewal|standalone|leaving|drainSeconds|deleteUnmanagedPods|abandonLocalVolumes|givenUp|step|onlyUpdate)$|^sysctl: name$|^restore(-member)?: (from|sha256|id)$|^upgrade-preflight: (runc|skippedHosts)$|^verify: (skippedHosts|managedPodsOnly)$/;
 
 /** Vars that cluster/ derives only for some versions, or in steps that it builds itself. */
 const derivedElsewhere =

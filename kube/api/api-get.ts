@@ -49,7 +49,7 @@ export function objectPath({ kind, namespace, name }: ObjectName): string {
 }
 
 /** Returns the API path of an object in kube-system. */
-export const systemObjectPath = (kind: 'ConfigMap' | 'Service' | 'DaemonSet', name: string): string =>
+export const systemObjectPath = (kind: 'ConfigMap' | 'Service' | 'DaemonSet' | 'Deployment', name: string): string =>
   objectPath({ kind, namespace: 'kube-system', name });
 
 /** Parses the output of `api_get`. */

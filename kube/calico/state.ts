@@ -31,7 +31,7 @@ export interface CalicoState {
   readonly mtu: string | undefined;
   /** Whether an earlier run changed the MTU. */
   readonly hasMtuAnnotation: boolean;
-  /** Whether konverge has applied the Service of Typha. Undefined if there is none. */
+  /** Whether konverge has applied the Deployment of Typha. Undefined if there is none. */
   readonly typha: 'own' | 'foreign' | undefined;
   /** Whether calico-config directs calico-node to Typha, which is deleted only after the pods have left it. */
   readonly usesTypha: boolean;
@@ -64,7 +64,7 @@ const nodeSchema = z.object({
   status: z.object({ numberReady: z.number().default(0) }).prefault({}),
 });
 const annotated = z.object({ annotations: z.record(z.string(), z.string()).default({}) });
-const serviceSchema = z.object({ kind: z.literal('Service'), metadata: annotated });
+const typhaSchema = z.object({ kind: z.literal('Deployment'), metadata: annotated });
 const configSchema = z.object({
   metadata: annotated,
   data: z.object({ veth_mtu: z.string().optional(), typha_service_name: z.string().optional() }),
@@ -73,7 +73,7 @@ const configSchema = z.object({
 const paths = [
   systemObjectPath('DaemonSet', 'calico-node'),
   systemObjectPath('ConfigMap', 'calico-config'),
-  systemObjectPath('Service', 'calico-typha'),
+  systemObjectPath('Deployment', 'calico-typha'),
   '/apis/crd.projectcalico.org/v1/ippools',
 ];
 
@@ -110,15 +110,16 @@ export function requireState(state: CalicoState | FailedRead): CalicoState {
 
 function parseState(text: string): CalicoState {
   const objects = parseApiObjects(text).flatMap((object) => listSchema.safeParse(object).data?.items ?? [object]);
-  const [node] = selectItems(objects, nodeSchema);
+  const [typha] = selectItems(objects, typhaSchema);
+  const others = objects.filter((object) => !typhaSchema.safeParse(object).success);
+  const [node] = selectItems(others, nodeSchema);
   const [config] = selectItems(objects, configSchema);
-  const [service] = selectItems(objects, serviceSchema);
   const pools = selectItems(objects, poolSchema).map(({ metadata, spec }) => ({ name: metadata.name, ...spec }));
   return {
     pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv4'),
     ipv6Pools: pools.filter(({ cidr }) => familyOf(cidr) === 'IPv6'),
     node: node && toCalicoNode(node),
-    typha: service && (service.metadata.annotations[digestAnnotation] === undefined ? 'foreign' : 'own'),
+    typha: typha && (typha.metadata.annotations[digestAnnotation] === undefined ? 'foreign' : 'own'),
     // Kubespray's ConfigMap has the key only with Typha.
     usesTypha: (config?.data.typha_service_name ?? noTyphaService) !== noTyphaService,
     mtu: config?.data.veth_mtu,

@@ -32,17 +32,15 @@ function parseClients(text: string): Clients {
 
 const clientsProbe = (api: ApiServer): Probe<Clients> => apiProbe('typha-clients', api, listClients, parseClients);
 
-/** The Service is deleted last, because `calicoStateProbe` finds Typha by it. */
+/** The Deployment is deleted last, because `calicoStateProbe` finds Typha by it. */
 const typhaDeleted = (api: ApiServer): Resource<unknown> =>
   command('delete Typha', {
-    changes: ['PodDisruptionBudget', 'Deployment', 'Service'].map((kind) => ({
-      path: `delete the ${kind} calico-typha`,
-    })),
+    changes: [{ path: 'delete the Deployment calico-typha, with its Service and PodDisruptionBudget' }],
     unless: sh`${defineKubectl(api)}
-found=$(k -n kube-system get service calico-typha --ignore-not-found -o name) && [ -z "$found" ]`,
+found=$(k -n kube-system get deployment calico-typha --ignore-not-found -o name) && [ -z "$found" ]`,
     run: sh`${defineKubectl(api)}
-k -n kube-system delete poddisruptionbudget,deployment calico-typha --ignore-not-found &&
-  k -n kube-system delete service calico-typha --ignore-not-found`,
+k -n kube-system delete poddisruptionbudget,service calico-typha --ignore-not-found &&
+  k -n kube-system delete deployment calico-typha --ignore-not-found`,
   });
 
 /** Waits until calico-node has rolled out, and returns the pods that still use Typha. */

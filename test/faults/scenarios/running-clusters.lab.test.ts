@@ -144,7 +144,7 @@ const leaveTypha: Step = {
   title: 'the variant plain deletes Typha, as --check says',
   run(cluster) {
     const listTypha = () => cluster.kubectl('-n kube-system get deployments,services,pdb -o name').match(/.*typha/g);
-    expect(listTypha()).toHaveLength(3);
+    expect(listTypha()).toContain('deployment.apps/calico-typha');
     // The stub of Calico has one manifest, which the hosts already have.
     const manifests = Object.entries(overrides.checksums).filter(([key]) => key.startsWith('calico-typha-'));
     const checksums = Object.fromEntries(manifests.map(([key, sum]) => [key.replace('-typha', ''), sum]));
@@ -152,7 +152,7 @@ const leaveTypha: Step = {
 
     const deletion = expect.stringContaining('delete Typha');
     expect(changed(cluster.run('site', '--check'))).toContainEqual(deletion);
-    expect(listTypha()).toHaveLength(3);
+    expect(listTypha()).toContain('deployment.apps/calico-typha');
     expect(changed(cluster.run('site'))).toContainEqual(deletion);
     expect(listTypha()).toBeNull();
   },

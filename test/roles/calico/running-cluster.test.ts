@@ -191,7 +191,7 @@ describe('an installed Typha', () => {
   const own = { 'konverge/wish': 'digest' };
   const withTypha = (annotations: object, running: Running = {}): Running => ({
     ...running,
-    output: `${stateOutput(running)}\n${JSON.stringify({ kind: 'Service', metadata: { annotations } })}`,
+    output: `${stateOutput(running)}\n${JSON.stringify({ kind: 'Deployment', metadata: { annotations } })}`,
   });
   const namesOf = (changes: readonly { name: string }[]) => changes.map(({ name }) => name);
   const deletion = 'command delete Typha';
